@@ -1,4 +1,7 @@
-/** Plain files of any type under any path: upload (also in several requests), download, removal, directory listings, and digests. */
+/**
+ * Plain files of any type under any path: upload (also in several requests), download, removal, directory listings, and digests.
+ * A remote repository mirrors a download site (generic/site/).
+ */
 
 import type { Format } from '../protocol/format/format.js'
 import { read, write } from '../protocol/format/route.js'
@@ -9,6 +12,11 @@ import { installed } from './generic/installed.js'
 import { nexus } from './generic/nexus.js'
 import { put } from './generic/put.js'
 import { remove } from './generic/remove.js'
+import { PRESETS } from './generic/site/presets.js'
+import { fileOfQuery } from './generic/site/question.js'
+import { settings } from './generic/site/settings.js'
+import { siteFor } from './generic/site/site.js'
+import { lock } from './generic/toolchains/lock.js'
 import { readUpload } from './generic/upload.js'
 import { filesBeside } from './text/beside.js'
 
@@ -29,9 +37,10 @@ export const generic: Format = {
     write('POST', '/:path*', put, { takesChecksum: true }),
     write('DELETE', '/:path*', remove, { action: 'delete' }),
   ],
-  // Each path is requested from the upstream as it is, and its bytes never change.
-  upstream: { whereToFind: 'The address of a folder on a web server' },
-  grammar: { mentioned: filesBeside },
+  settings,
+  upstream: { whereToFind: 'The address of a folder on a web server', site: siteFor, presets: Object.keys(PRESETS) },
+  lock,
+  grammar: { mentioned: (path) => [...filesBeside(path), ...fileOfQuery(path)] },
   bareFiles,
   imports: async () => (await import('./generic/imported.js')).imports,
   packageClients,

@@ -6,7 +6,15 @@ import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } 
 import { readJsonObject, readKeyFile } from './input-file.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
 import { mirrorCommand } from './repo-mirror.js'
-import { commandGroup, type Options, rest } from './rest.js'
+import { commandGroup, type Options, type RestOption, rest } from './rest.js'
+
+function siteSetting(name: string, about: string): RestOption {
+  return {
+    about: `${about} (generic remote repositories); '' removes it`,
+    field: `settings.${name}`,
+    value: (text) => text || null,
+  }
+}
 
 const DESCRIBED: Options = {
   '--public': { about: 'everybody may read it', field: 'is_public' },
@@ -34,6 +42,12 @@ const DESCRIBED: Options = {
     about: 'public keys that must have signed the indexes of the upstream (Alpine, Debian, RPM)',
     value: readKeyFile,
   },
+  '--preset <site>': siteSetting('preset', 'the kind of download site, such as node or rustup'),
+  '--moving-paths <globs>': siteSetting('moving_paths', 'files that the download site replaces'),
+  '--page-paths <globs>': siteSetting('page_paths', 'its pages and indexes'),
+  '--query-parameters <names>': siteSetting('query_parameters', 'parameters that are passed on to it'),
+  '--ignored-parameters <globs>': siteSetting('ignored_parameters', 'parameters that make no difference to it'),
+  '--upstream-hosts <hosts>': siteSetting('upstream_hosts', 'further hosts; paths then begin with a host'),
   '--former-name <name>': {
     about: 'a name that leads here like the key; repeatable',
     field: 'former_names',

@@ -52,7 +52,7 @@ export interface CommandDetails<Reply, Sent, Item = ItemIn<Reply>> {
 
 export interface RestOption {
   about?: string
-  /** Field in REST. Default: the name of the option. null: it is not sent. '*': its value is an object with the fields that are sent. */
+  /** Field in REST. Default: the name of the option. null: it is not sent. '*': its value is an object with the fields that are sent. `a.b`: the field b of a. */
   field?: string | null
   parse?: (text: string, before: never) => unknown
   choices?: readonly string[]
@@ -147,7 +147,9 @@ async function typedFields(
     // `--x` and `--no-x` have one value, which is false for `--no-x`.
     if (field === null || typed === undefined || (typed === false) !== option.negate) continue
     const sent = value ? await value(String(typed), terminal) : typed
+    const [outer = '', inner] = field?.split('.') ?? []
     if (field === '*') Object.assign(fields, sent)
+    else if (inner !== undefined) fields[outer] = Object.assign({}, fields[outer], { [inner]: sent })
     else fields[field ?? option.name().replace(/^no-/, '').replaceAll('-', '_')] = sent
   }
   return fields

@@ -2,6 +2,7 @@
  * `cairn run -- npm ci`: runs a command next to a temporary node, with environment variables that make package clients use the node. The
  * node joins with a join key, finds peers on the local network, and leaves nothing behind but the record of the build.
  */
+
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -18,12 +19,12 @@ import { nodeSettings } from '../config/parts.js'
 import { credentialFor } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import { chosenSites, type SiteCandidate } from '../sites.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { repeatable } from './options.js'
 
-interface Found {
-  key: string
+interface Found extends SiteCandidate {
   format: string
   type: string
   isPublic: boolean
@@ -89,7 +90,11 @@ async function runBeside(
     const chosen = chooseRepositories(found, repository, formats)
     const doubt = describeDoubt(found, chosen, repository)
     if (doubt !== undefined) terminal.err.write(`cairn: ${doubt}\n`)
-    const variables = await clientVariables(chosen, { url: node.url, token, folder }, formats)
+    const sites = [...chosenSites(found, repository).values()].map((one) => ({
+      ...one.repository,
+      mirrored_site: one.site,
+    }))
+    const variables = await clientVariables([...chosen, ...sites], { url: node.url, token, folder }, formats)
     const startedAt = new Date()
     const exitCode = await exitCodeOf(command, { ...terminal.environment, CAIRN_URL: node.url, ...variables })
     const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
@@ -122,7 +127,7 @@ async function untilSynced(url: string): Promise<void> {
 
 async function visibleRepositories(client: Client): Promise<Found[]> {
   const all = await client.all('GET /repositories', { query: { limit: 1000 } })
-  return all.map(({ key, format, repo_type: type, is_public: isPublic }) => ({ key, format, type, isPublic }))
+  return all.map(({ repo_type: type, is_public: isPublic, ...others }) => ({ ...others, type, isPublic }))
 }
 
 /** Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order. Throws `missing`. */
@@ -162,12 +167,12 @@ async function clientVariables(
   formats: readonly Format[],
 ): Promise<Record<string, string>> {
   const all: Record<string, string> = {}
-  for (const { key, format: name, type, isPublic } of repositories) {
+  for (const { key, format: name, type, isPublic, mirrored_site: mirroredSite } of repositories) {
     const own = join(folder, 'clients', key)
     const base = `${url}/repository/${key}`
     const format = formats.find((one) => one.name === name)
     const kind = { isPublic, isLocal: type === 'local', isRemote: type === 'remote' }
-    const made = format && environmentOf(format, { base, key, token, folder: own, ...kind })
+    const made = format && environmentOf(format, { base, key, token, folder: own, mirroredSite, ...kind })
     Object.assign(all, made?.variables)
     for (const [file, text] of Object.entries(made?.files ?? {})) {
       const path = join(own, file)

@@ -9,7 +9,7 @@ import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { Client } from '../client.js'
 import { EXIT } from '../exit-code.js'
 import { print, type Terminal, tableOf } from '../terminal.js'
-import { asking, type MachineClient, machineClients } from './installed.js'
+import { asking, type MachineClient, machineClients, userMachine } from './installed.js'
 import { readJournal } from './journal.js'
 import { withoutSecrets } from './preview.js'
 import { type ProbeResult, probe } from './probe.js'
@@ -29,7 +29,9 @@ const AT_ONCE = 3
 
 export async function check(flags: SessionFlags & { client?: string[] }, terminal: Terminal): Promise<number> {
   const { connection } = readJournal(terminal)
-  const clients = await machineClients(flags.client ?? connection?.clients, [], terminal)
+  const named = flags.client ?? connection?.clients
+  // The tools of download sites are not looked for on the PATH, so only those that were connected count.
+  const clients = (await machineClients(named, [], terminal)).filter(({ setup }) => named || setup.preset === undefined)
   const listed = await openSession(flags, connection, { ...terminal, interactive: false })
     .then(async (session) => ({ ...(await machinesOf(session, [])), token: session.token }))
     .catch((error: unknown) => {
@@ -65,10 +67,12 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
 
 async function sourcesOf(client: MachineClient, judge: JudgeSource, terminal: Terminal): Promise<CheckedSource[]> {
   let detail = 'Its answer was not understood'
-  const sources = await client.setup.sources(asking(client, terminal)).catch((error: unknown) => {
-    if (error instanceof RegistryError) detail = error.message
-    return []
-  })
+  const sources = await client.setup
+    .sources(asking(client, terminal), userMachine(terminal))
+    .catch((error: unknown) => {
+      if (error instanceof RegistryError) detail = error.message
+      return []
+    })
   if (sources.length === 0) return [{ client: client.name, state: 'unknown', detail }]
   const distinct = sources.filter(({ address }, i) => sources.findIndex((one) => one.address === address) === i)
   return Promise.all(

@@ -1,17 +1,16 @@
 /** `cairn connect` and its undo: choose, plan, show, ask, write. */
 
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { SetupTarget, UserMachine } from '../../protocol/format/client-setup.js'
+import type { SetupTarget } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
-import { configHome } from '../credentials.js'
 import { EXIT } from '../exit-code.js'
+import { chosenSites, withMembers } from '../sites.js'
 import { ask, counted, print, type Terminal } from '../terminal.js'
-import { type MachineClient, machineClients } from './installed.js'
+import { type MachineClient, machineClients, userMachine } from './installed.js'
 import { type ConnectJournal, type LastConnection, readJournal } from './journal.js'
 import { addressTable, nearest } from './nearest.js'
-import { FilePlan, naming } from './plan.js'
+import { FilePlan } from './plan.js'
 import { previewOf, previewText } from './preview.js'
 import { probe } from './probe.js'
 import {
@@ -20,10 +19,8 @@ import {
   offeredRepositories,
   preferredRepository,
   tryRepositories,
-  withMembers,
 } from './repositories.js'
 import { machinesOf, openSession, type SessionFlags } from './session.js'
-import { openUserFile } from './user-file.js'
 
 export interface ConnectFlags extends SessionFlags {
   repository?: string[]
@@ -38,6 +35,7 @@ interface ClientAssignment {
   repository: OfferedRepository
   /** The repositories of its format that stand in for other registries. */
   mirrors: OfferedRepository[]
+  site?: SetupTarget['mirroredSite']
 }
 
 interface ConnectProposal {
@@ -66,7 +64,7 @@ export async function connectMachine(flags: ConnectFlags, terminal: Terminal): P
   const last = session.last ?? (journal.connection?.fleet === session.health.fleet ? journal.connection : undefined)
   const offered = await offeredRepositories(session.client, flags.repository ?? [])
   const named = [...new Set([...(flags.repository ?? []), ...(last?.repositories ?? [])])]
-  const { assigned, notes } = assign(clients, offered, named)
+  const { assigned, notes } = assign(clients, offered, named, flags.client)
   if (assigned.length === 0) {
     const hint = token === undefined ? ' without a log-in; set CAIRN_TOKEN, or use --username' : ''
     throw new RegistryError('missing', [`No installed client can be connected${hint}`, ...notes].join('\n'))
@@ -181,10 +179,18 @@ function assign(
   clients: readonly MachineClient[],
   offered: readonly OfferedRepository[],
   named: readonly string[],
+  namedClients: readonly string[] = [],
 ): { assigned: ClientAssignment[]; notes: string[] } {
   const assigned: ClientAssignment[] = []
   const notes: string[] = []
+  const sites = chosenSites(offered, named)
   for (const client of clients) {
+    const { preset, programs } = client.setup
+    const chosen = sites.get(preset ?? '')
+    if (chosen) assigned.push({ client, mirrors: [], ...chosen })
+    else if (preset !== undefined && programs.some((name) => namedClients.includes(name)))
+      notes.push(`${client.name} is left alone. You may see no repository with the preset ${preset}.`)
+    if (preset !== undefined) continue
     const own = offered.filter(({ format }) => format === client.format)
     const repository = preferredRepository(own, named)
     if (!repository) notes.push(`${client.name} is left alone. You may see no ${client.format} repository.`)
@@ -195,14 +201,15 @@ function assign(
     else assigned.push({ client, repository, mirrors: own.filter(({ mirror_of }) => mirror_of.length > 0) })
   }
   const others = new Set(offered.map(({ format }) => format))
-  for (const { format } of clients) others.delete(format)
+  for (const { format, setup } of clients)
+    if (setup.preset === undefined || sites.has(setup.preset)) others.delete(format)
   if (others.size > 0)
     notes.push(`No client is set up for ${[...others].join(', ')}; see the tab Connect of those repositories.`)
   return { assigned, notes }
 }
 
 function targetOf(
-  { repository, mirrors }: ClientAssignment,
+  { repository, mirrors, site }: ClientAssignment,
   place: Pick<SetupTarget, 'site' | 'otherSites' | 'token'>,
 ): SetupTarget {
   return {
@@ -211,14 +218,9 @@ function targetOf(
     key: repository.key,
     isLocal: repository.repo_type === 'local',
     isPublic: repository.is_public,
+    mirroredSite: site,
     mirrors: mirrors.flatMap(({ key, mirror_of }) => mirror_of.map((registry) => ({ registry, key }))),
   }
-}
-
-function userMachine(terminal: Terminal): UserMachine {
-  const { home, environment } = terminal
-  const read = (path: string): string => naming(path, () => openUserFile(path).text ?? '')
-  return { home, environment, configHome: configHome(terminal), platform: process.platform, exists: existsSync, read }
 }
 
 function refusalOf(work: () => void): RegistryError | undefined {

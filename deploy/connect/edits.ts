@@ -7,7 +7,7 @@ import { type SettingsEntry, SYNTAX_NAMES, type SyntaxName } from '../../protoco
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ini, pythonIni, toml, words } from './syntax/lines.js'
 import { json, yaml } from './syntax/maps.js'
-import { lineEndOf, replaced, type SettingsSyntax, without } from './syntax/syntax.js'
+import { lineEndOf, replaced, type SettingsSyntax, withLine, without } from './syntax/syntax.js'
 import { xml } from './syntax/xml.js'
 
 const change = { before: z.string().optional(), after: z.string() }
@@ -26,6 +26,13 @@ const SYNTAXES: Record<SyntaxName, SettingsSyntax> = {
   yaml,
   json,
   xml,
+  lines: {
+    find: (text, [beginning = '']) => {
+      const found = [...text.matchAll(/\S[^\r\n]*/g)].find(([line]) => line.startsWith(beginning))
+      return found && { start: found.index, end: found.index + found[0].length }
+    },
+    insert: (text, _key, entry) => withLine(text, entry),
+  },
   whole: {
     find: (text) => (text === '' ? undefined : { start: 0, end: text.length }),
     insert: (_text, _key, entry) => entry,

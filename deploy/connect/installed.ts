@@ -1,16 +1,20 @@
 /** Finds the clients that formats can set up on this machine, and asks them questions. */
+
 import { execFile } from 'node:child_process'
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { delimiter, isAbsolute, join } from 'node:path'
 import { formats } from '../../formats/index.js'
-import { type AskClient, type ClientSetup, SCRATCH } from '../../protocol/format/client-setup.js'
+import { type AskClient, type ClientSetup, SCRATCH, type UserMachine } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { configHome } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { usageError } from '../exit-code.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import type { Terminal } from '../terminal.js'
+import { naming } from './plan.js'
 import { setupsOf } from './setups.js'
+import { openUserFile } from './user-file.js'
 
 export interface MachineClient {
   name: string
@@ -22,7 +26,7 @@ export interface MachineClient {
 
 const LIMITS = { timeout: 180_000, killSignal: 'SIGKILL', maxBuffer: 8 * 1024 * 1024 } as const
 
-/** The clients that are named, or else all that are installed, and in both cases those in `also`. */
+/** The clients that are named, or else all that are installed or download from sites, and in both cases those in `also`. */
 export async function machineClients(
   named: readonly string[] | undefined,
   also: readonly string[],
@@ -41,7 +45,8 @@ export async function machineClients(
     throw usageError(`--client takes ${all.map(({ name }) => name).join(', ')}, but not ${unknown}`)
   return all.filter(
     ({ name, setup, path }) =>
-      also.includes(name) || (named ? setup.programs.some((one) => named.includes(one)) : path !== undefined),
+      also.includes(name) ||
+      (named ? setup.programs.some((one) => named.includes(one)) : path !== undefined || setup.preset !== undefined),
   )
 }
 
@@ -65,6 +70,12 @@ export function asking({ name, path }: MachineClient, { folder: cwd, environment
         }).stdin?.end()
       })
     })
+}
+
+export function userMachine(terminal: Terminal): UserMachine {
+  const { home, environment } = terminal
+  const read = (path: string): string => naming(path, () => openUserFile(path).text ?? '')
+  return { home, environment, configHome: configHome(terminal), platform: process.platform, exists: existsSync, read }
 }
 
 function isProgram(path: string): boolean {

@@ -53,7 +53,7 @@ export function withoutSecrets(line: string): string {
     line
       .replace(/:\/\/[^\s/]*@/g, `://${HIDDEN}@`)
       .replace(/\?[^\s"]+/g, `?${HIDDEN}`)
-      .replace(/((?:token|password|ident|"auth)"?\s*[=:>]).*/i, `$1${HIDDEN}`),
+      .replace(/((?:tokens?|password|ident|"auth|auth_header)"?\s*[=:>]).*/i, `$1${HIDDEN}`),
   )
 }
 

@@ -1,4 +1,5 @@
 /** Chooses the repository for each client, and tries repositories at a node. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
 import { scopedPaths } from '../../protocol/registry/access/scope.js'
@@ -6,6 +7,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
 import type { ItemOf } from '../routes.js'
+import { withMembers } from '../sites.js'
 
 const AT_ONCE = 16
 /** Keys and host names are written into settings files. */
@@ -18,19 +20,23 @@ const offeredSchema = z.object({
   snapshot_of: z.string().optional(),
   members: z.array(plainName),
   mirror_of: z.array(plainName).catch([]),
+  mirrored_site: z
+    .object({ preset: plainName, addresses: z.array(z.string().regex(/^https?:\/\/[\w.:/~%@+[\]-]+$/)) })
+    .optional()
+    .catch(undefined),
 } satisfies { [Name in keyof ItemOf<'GET /repositories'>]?: z.ZodType })
 export type OfferedRepository = z.output<typeof offeredSchema>
 
 /** A token that was made a moment ago may not have reached the node yet. */
 const TOKEN_PAUSES_MS = [200, 800, 2000]
 
-/** Throws unless the named repositories exist and have different formats. */
+/** Throws unless the named repositories exist and have different formats. Mirrors of download sites may share theirs. */
 export async function offeredRepositories(client: Client, named: readonly string[]): Promise<OfferedRepository[]> {
   const all = z.array(offeredSchema).parse(await client.all('GET /repositories', { query: { limit: 1000 } }))
-  const formats = [...new Set(named)].map((key) => {
+  const formats = [...new Set(named)].flatMap((key) => {
     const found = all.find((one) => one.key === key)
     if (!found) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
-    return found.format
+    return withMembers([found], all).some(({ mirrored_site }) => mirrored_site) ? [] : found.format
   })
   if (new Set(formats).size < formats.length) throw usageError('Name only one repository of each format')
   return all
@@ -52,16 +58,6 @@ export function preferredRepository(
       }
     })
   return wanted ?? ranked.sort((a, b) => b.reach - a.reach)[0]?.repository
-}
-
-export function withMembers(
-  chosen: readonly OfferedRepository[],
-  all: readonly OfferedRepository[],
-): OfferedRepository[] {
-  const found = new Set(chosen)
-  for (const { members } of found)
-    for (const key of members) for (const member of all) if (member.key === key) found.add(member)
-  return [...found]
 }
 
 /** Returns the reason why the machine does not serve the repositories to this user, if there is one. */

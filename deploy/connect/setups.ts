@@ -24,18 +24,26 @@ const entrySchema = z.record(z.string(), z.unknown())
 
 export async function setupsOf(format: Format): Promise<readonly ClientSetup[]> {
   if (format.setups) return format.setups()
-  return clientsOf(format, ANY_REPOSITORY).flatMap(({ name, connect }): ClientSetup | [] => {
-    if (!connect) return []
-    const { refusal: _refusal, note: _note, ...setup } = connect
-    return {
-      ...setup,
-      files: (target, machine) => {
-        const client = clientsOf(format, target).find((one) => one.name === name)
-        if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
-        return filesOf(client, target.token !== undefined, machine)
-      },
-    }
-  })
+  const sites = (format.upstream?.presets ?? []).map((preset) => ({ preset, addresses: [] }))
+  return [undefined, ...sites].flatMap((mirroredSite) =>
+    clientsOf(format, { ...ANY_REPOSITORY, mirroredSite }).flatMap((client) =>
+      setupOf(format, client, mirroredSite?.preset),
+    ),
+  )
+}
+
+function setupOf(format: Format, { name, connect }: PackageClient, preset: string | undefined): ClientSetup | [] {
+  if (!connect) return []
+  const { refusal: _refusal, note: _note, ...setup } = connect
+  return {
+    ...setup,
+    ...(preset !== undefined && { preset }),
+    files: (target, machine) => {
+      const client = clientsOf(format, { ...target, folder: machine.home }).find((one) => one.name === name)
+      if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
+      return filesOf(client, target.token !== undefined, machine)
+    },
+  }
 }
 
 function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine): SettingsFile[] {
@@ -49,7 +57,7 @@ function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine)
     return { path, syntax, entries: own.flatMap((setting) => entriesOf(syntax, setting)) }
   })
   const note = client.connect?.note
-  return files.map((file) => (note && file === files.at(-1) ? { ...file, note } : file))
+  return files.map((file) => (note && file === files.at(file.syntax === 'lines' ? 0 : -1) ? { ...file, note } : file))
 }
 
 /** The entry of a setting, after the sections that it needs. */

@@ -1,7 +1,10 @@
-/** Any HTTP client can download and upload plain files. Only `cairn` has settings. */
+/** Any HTTP client can download and upload plain files. Only `cairn` has settings, and the tools of a download site. */
+
 import { fileAddress, shell } from '../../protocol/format/client-guide.js'
 import { type ClientRepository, only, type PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
+import { SITE_CLIENTS } from './site/clients.js'
+import { isPresetName } from './site/presets.js'
 
 const ANY_FILE = { name: 'folder/file.bin', version: '', files: ['folder/file.bin'] }
 
@@ -12,7 +15,10 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const address = fileAddress(base, asked)
   const wget = sendsToken ? `--auth-no-challenge --user ${user} --password ${token} ` : ''
   const download = (code: string) => ({ code, title: 'Download' })
+  const preset = repository.mirroredSite?.preset
   return [
+    // The page of a file shows how to download that file.
+    ...(isPresetName(preset) && !repository.package ? SITE_CLIENTS[preset](repository) : []),
     {
       name: 'curl',
       install: download(`curl ${reading}${command`-O ${address} --fail`}`),

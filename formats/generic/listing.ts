@@ -3,8 +3,10 @@
  * ?recursive lists the files of all subfolders. A client sees only the names that it may read. A page can be short although another one
  * follows.
  */
+
 import { createHash } from 'node:crypto'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { hasUpstream } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { encodePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
@@ -20,6 +22,8 @@ interface Page {
   files: FileRecord[]
   /** The value of ?after for the next page; null on the last page. */
   next: string | null
+  /** An upstream has further files, which nobody has asked for yet. */
+  isPartial?: boolean
 }
 
 interface Wanted {
@@ -29,17 +33,20 @@ interface Wanted {
 }
 
 const MAX_ENTRIES = 1000
+const PARTIAL = 'Of the upstream, this lists only the files that have been fetched so far'
 
 export async function listing(call: FileCall): Promise<Reply> {
+  const isPartial = hasUpstream(call.repository)
   const { request, params } = call
   const asked = new URLSearchParams(request.query)
   const recursive = asked.has('recursive') && asked.get('recursive') !== 'false'
   const after = asked.get('after') ?? undefined
-  const page = await read(call, { recursive, after, limit: limitOf(asked.get('limit')) })
+  const page = { ...(await read(call, { recursive, after, limit: limitOf(asked.get('limit')) })), isPartial }
   if (params.path !== '' && after === undefined && page.files.length + page.folders.length === 0 && page.next === null)
     throw new RegistryError('missing', `There is no ${params.path} in ${call.repository.key}`)
   const asJson = asked.get('format') === 'json' || /\bapplication\/json\b/i.test(request.headers.get('accept') ?? '')
-  return asJson ? jsonPage(params.path, page) : htmlPage(params.path, page, asked, folderOf(request.path))
+  const made = asJson ? jsonPage(params.path, page) : htmlPage(params.path, page, asked, folderOf(request.path))
+  return isPartial ? { ...made, headers: { ...made.headers, warning: `299 - "${PARTIAL}"` } } : made
 }
 
 async function read(call: FileCall, { recursive, after, limit }: Wanted): Promise<Page> {
@@ -56,7 +63,7 @@ function limitOf(asked: string | null): number {
   return asked !== null && /^[1-9]\d{0,8}$/.test(asked) ? Math.min(Number(asked), MAX_ENTRIES) : MAX_ENTRIES
 }
 
-function jsonPage(path: string, { folders, files, next }: Page): Reply {
+function jsonPage(path: string, { folders, files, next, isPartial }: Page): Reply {
   const body = {
     path,
     folders,
@@ -68,6 +75,7 @@ function jsonPage(path: string, { folders, files, next }: Page): Reply {
       modified: file.publishedAt,
     })),
     next,
+    ...(isPartial && { is_partial: true }),
   }
   return reply('application/json', JSON.stringify(body))
 }
@@ -80,7 +88,8 @@ function folderOf(address: string): string {
   return address.endsWith('/') ? './' : `./${address.slice(address.lastIndexOf('/') + 1)}/`
 }
 
-function htmlPage(path: string, { folders, files, next }: Page, asked: URLSearchParams, folder: string): Reply {
+function htmlPage(path: string, page: Page, asked: URLSearchParams, folder: string): Reply {
+  const { folders, files, next, isPartial } = page
   const title = `Index of /${escapeHtml(path)}`
   const rows = [
     ...(path === '' ? [] : [link('../', '../')]),
@@ -91,7 +100,7 @@ function htmlPage(path: string, { folders, files, next }: Page, asked: URLSearch
     }),
     ...(next === null ? [] : [link(`?${nextQuery(asked, next)}`, 'more …')]),
   ]
-  const body = `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><title>${title}</title></head>\n<body><h1>${title}</h1>\n<pre>\n${rows.join('\n')}\n</pre>\n</body></html>\n`
+  const body = `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><title>${title}</title></head>\n<body><h1>${title}</h1>\n${isPartial ? `<p>${PARTIAL}.</p>\n` : ''}<pre>\n${rows.join('\n')}\n</pre>\n</body></html>\n`
   return reply('text/html; charset=utf-8', body)
 }
 

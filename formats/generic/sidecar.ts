@@ -2,6 +2,7 @@
  * Checksum files: {path}.sha256, .sha512, .sha1 and .md5 give the digest of the file at {path}, in the format that `sha256sum -c` reads. A
  * digest that was not computed at upload is computed on the first request, and cached.
  */
+
 import { createHash } from 'node:crypto'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { Repository } from '../../protocol/format/repository.js'
@@ -10,6 +11,7 @@ import { type Algorithm, digestsOf } from '../../protocol/http/digests.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { Site } from './site/site.js'
 
 /** In bytes. Hashing larger files for such a small reply would let any client keep the disk busy. */
 const HASHED_ON_DEMAND = 8 * 1024 ** 3
@@ -17,16 +19,24 @@ const HASHED_ON_DEMAND = 8 * 1024 ** 3
 const DEADLINE_MS = 300_000
 
 /** Returns undefined when the path does not name a checksum, or when there is no such file. */
-export async function sidecar(call: RouteCall<{ path: string }>): Promise<Reply | undefined> {
+export async function sidecar(call: RouteCall<{ path: string }>, sites: readonly Site[]): Promise<Reply | undefined> {
   const [, path, algorithm] = /^(.+)\.(sha256|sha512|sha1|md5)$/.exec(call.params.path) ?? []
   if (path === undefined || !isAlgorithm(algorithm)) return undefined
   const file = call.may('read', path) ? await call.repository.file(path) : undefined
   if (!file) return undefined
-  return call.index(path, algorithm, async () => ({
-    contentType: 'text/plain; charset=utf-8',
-    body: `${digestsOf(file)[algorithm] ?? (await computeDigest(call.repository, file, algorithm))}  ${path.slice(path.lastIndexOf('/') + 1)}\n`,
-    modified: file.publishedAt,
-  }))
+  const contentType = 'text/plain; charset=utf-8'
+  const line = async () =>
+    `${digestsOf(file)[algorithm] ?? (await computeDigest(call.repository, file, algorithm))}  ${path.slice(path.lastIndexOf('/') + 1)}\n`
+  const render = async () => ({ contentType, body: await line(), modified: file.publishedAt })
+  if (sites.length === 0) return call.index(path, algorithm, render)
+  // A rendered index would be repeated without asking whether the file has moved.
+  const body = await call.piece(`${algorithm} ${file.digest} ${path}`, async () => Buffer.from(await line()))
+  const headers = {
+    'content-type': contentType,
+    'cache-control': 'private, no-cache',
+    etag: `"${algorithm}-${file.digest}"`,
+  }
+  return { status: 200, headers, body }
 }
 
 /** Takes no signal from the client: other requests may be waiting for the same result. */

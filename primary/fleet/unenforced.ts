@@ -1,8 +1,10 @@
 /** The rules that are in use, and that a node is too old to enforce (protocol/contract/wire/capability.ts). */
 
+import { formats } from '../../formats/index.js'
 import type { BlockRule, RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import type { RuleTerms } from '../../protocol/contract/records/rules.js'
 import { isSelective, SELECTIVE_SINCE, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
+import { siteOf } from '../../protocol/format/download-site.js'
 import { isWithinLimits } from '../../protocol/registry/access/rule.js'
 import type { GuardRow } from '../../protocol/rest/shapes/protection.js'
 import { reaches } from '../../protocol/stores/metadata/inherited-rules.js'
@@ -57,6 +59,13 @@ const NEWER_RULES: readonly NewerRule[] = [
     what: "the expiry of tokens by the primary's corrected clock",
     guards: [],
     usedIn: (records) => everywhereIf(records.access('clock', 'correction') !== undefined),
+  },
+  {
+    since: 7,
+    what: 'the settings of download sites, and the blocks of other repositories there',
+    guards: ['malware', 'blocks'],
+    usedIn: () => (repository) =>
+      siteOf(repository, formats.find(({ name }) => name === repository.format)?.upstream) !== undefined,
   },
 ]
 

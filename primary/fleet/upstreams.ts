@@ -5,6 +5,7 @@ import { type FileRecord, isIndexSet } from '../../protocol/contract/records/pac
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
 import { decodeArrivingAsk } from '../../protocol/contract/wire/arriving.js'
 import { ageHeaders } from '../../protocol/format/age-headers.js'
+import { isOfEarlierState } from '../../protocol/format/moving-paths.js'
 import type { SingleRepository } from '../../protocol/format/repository.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { notGuessed } from '../../protocol/registry/kinds/not-guessed.js'
@@ -19,7 +20,7 @@ import type { ScopeFilter } from './blobs.js'
 import { answerDraft, type FleetDraftsParts } from './drafts.js'
 
 export interface FleetUpstreamsParts {
-  metadata: Pick<Metadata, 'scope' | 'head'>
+  metadata: Pick<Metadata, 'scope' | 'head' | 'file'>
   /** Opens a repository that is not virtual, as the primary itself serves it. */
   open: (repository: RepositoryRecord) => SingleRepository
   /** The same for guesses. undefined: the primary does not look ahead. */
@@ -101,7 +102,9 @@ export class FleetUpstreams {
     }
     const answer = await withinUpstreamTimeout(find())
     if (!('digest' in answer)) return answer
-    return empty(204, { etag: `"${answer.digest}"`, ...ageHeaders(repository.upstream?.freshness(path)) })
+    // The node waits for the record of the path, and then finds the last allowed state by its own rules.
+    const recorded = isOfEarlierState(answer) ? await this.#parts.metadata.file(repository.record.scope, path) : answer
+    return empty(204, { etag: `"${(recorded ?? answer).digest}"`, ...ageHeaders(repository.upstream?.freshness(path)) })
   }
 
   /** The node's client waits until the log has reached this position there. */

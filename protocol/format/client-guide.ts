@@ -39,8 +39,16 @@ export interface GuideTarget {
   /** It is a remote repository, or a snapshot of one. */
   isRemote?: boolean
   isVirtual?: boolean
+  mirroredSite?: MirroredSite | undefined
   /** What to install. Default: an example. */
   package?: InstalledPackage
+}
+
+/** The download site that a repository mirrors, if it has a preset (download-site.ts). */
+export interface MirroredSite {
+  preset: string
+  /** The folders at upstreams that the repository has below their hosts, with a slash at the end. There are none if its paths name no host. */
+  addresses: string[]
 }
 
 export interface InstalledPackage {

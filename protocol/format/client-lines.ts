@@ -1,7 +1,16 @@
 /** Derives the guide of each client from its description (package-client.ts). A module may still write its guides in `Format.clients`. */
+
 import type { RepositoryRecord } from '../contract/records/repositories.js'
-import { type ClientGuide, type ClientLines, type GuideTarget, SHELL_TOKEN, TOKEN } from './client-guide.js'
+import {
+  type ClientGuide,
+  type ClientLines,
+  type GuideTarget,
+  type MirroredSite,
+  SHELL_TOKEN,
+  TOKEN,
+} from './client-guide.js'
 import { ANY_REPOSITORY, byFile, clientsOf, hasValue, settingsOf } from './client-settings.js'
+import { siteOf } from './download-site.js'
 import type { Format } from './format.js'
 import type { ClientRepository, ClientSetting, PackageClient, ValueSetting } from './package-client.js'
 import { fileText, plainText } from './settings-text.js'
@@ -35,12 +44,19 @@ export function clientNamesOf(format: Format): string[] {
 }
 
 /** Whether `cairn connect` sets up any of the format's clients. */
-export function canConnect(format: Format): boolean {
-  return format.setups !== undefined || clientsOf(format, ANY_REPOSITORY).some(({ connect }) => connect)
+export function canConnect(format: Format, mirroredSite?: MirroredSite): boolean {
+  return (
+    format.setups !== undefined || clientsOf(format, { ...ANY_REPOSITORY, mirroredSite }).some(({ connect }) => connect)
+  )
 }
 
 export function guideKindOf({ type }: RepositoryRecord): Pick<GuideTarget, 'isRemote' | 'isVirtual'> {
   return { isRemote: type === 'remote', isVirtual: type === 'virtual' }
+}
+
+export function mirroredSiteOf(record: RepositoryRecord, formats: readonly Format[]): MirroredSite | undefined {
+  const site = siteOf(record, formats.find(({ name }) => name === record.format)?.upstream)
+  return site?.presetName === undefined ? undefined : { preset: site.presetName, addresses: [...site.addresses] }
 }
 
 function described(format: Format, target: GuideTarget, more?: Partial<ClientRepository>): PackageClient[] {

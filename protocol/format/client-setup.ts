@@ -3,16 +3,19 @@
  * which address it uses. The entries are derived from the client's description (package-client.ts). The command edits the files and runs
  * the programs.
  */
+import type { MirroredSite } from './client-guide.js'
 
 export interface ClientSetup {
   /** The name of the client's program, and any other names under which it is installed. */
   programs: readonly [string, ...string[]]
   /** A local repository is added to the client's sources instead of replacing them, so it can be chosen without being named. */
   keepsOtherSources?: true
+  /** The client downloads from a site of this kind. It is set up wherever there is a mirror of one, also before it is installed. */
+  preset?: string
   /** Throws a `RegistryError` that says why the client cannot be set up. */
   files(target: SetupTarget, machine: UserMachine): SettingsFile[]
   /** The sources that the client uses in the working directory. Throws a `RegistryError` that says why this is unknown. */
-  sources(ask: AskClient): Promise<ClientSource[]>
+  sources(ask: AskClient, machine: UserMachine): Promise<ClientSource[]>
 }
 
 /** None of these texts has characters that need escaping. URLs have no trailing slash. */
@@ -29,6 +32,7 @@ export interface SetupTarget {
   otherSites: readonly string[]
   /** The registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
+  mirroredSite?: MirroredSite | undefined
 }
 
 export interface UserMachine {
@@ -42,8 +46,8 @@ export interface UserMachine {
   read(path: string): string
 }
 
-/** `words`: a key, a space and a value on each line. `whole`: the file is a single entry. */
-export const SYNTAX_NAMES = ['ini', 'python-ini', 'toml', 'words', 'yaml', 'json', 'xml', 'whole'] as const
+/** `words`: a key, a space and a value on each line. `lines`: an entry is a line, and its key is how it begins. `whole`: the file is a single entry. */
+export const SYNTAX_NAMES = ['ini', 'python-ini', 'toml', 'words', 'yaml', 'json', 'xml', 'lines', 'whole'] as const
 export type SyntaxName = (typeof SYNTAX_NAMES)[number]
 
 export interface SettingsFile {

@@ -44,7 +44,7 @@ import type { FormatRoute } from './route.js'
 import type { SignatureSupport } from './signatures.js'
 import type { UpstreamProtocol } from './upstream.js'
 
-/** A setting that a format offers for its local repositories. Settings without a chosen value are absent from the repository's record. */
+/** A setting that a format offers, by default for its local repositories. Settings without a chosen value are absent from the repository's record. */
 export interface FormatSetting {
   /** One sentence, for the OpenAPI document. */
   description: string
@@ -52,6 +52,10 @@ export interface FormatSetting {
   values: readonly string[] | RegExp | { from: number; to: number }
   /** Remote and virtual repositories have the setting, too. */
   isForAllTypes?: true
+  /** Only remote repositories have the setting. */
+  isForRemote?: true
+  /** What is wrong with a value that `values` allows, in words that follow the setting's name. undefined: nothing. */
+  problem?(value: string): string | undefined
 }
 
 export interface Format {

@@ -9,7 +9,7 @@
  *
  * A use leaves out a setting that has no way for it.
  */
-import type { ClientGuide, InstalledPackage } from './client-guide.js'
+import type { ClientGuide, InstalledPackage, MirroredSite } from './client-guide.js'
 import type { ClientSetup, SyntaxName, UserMachine } from './client-setup.js'
 
 export interface PackageClient extends Omit<ClientGuide, 'client' | 'configure' | 'logIn'> {
@@ -118,7 +118,8 @@ export interface ClientRepository {
   otherSites: readonly string[]
   /** For `cairn connect`: the registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
-  /** For `cairn run`: the folder of the temporary files. */
+  mirroredSite?: MirroredSite | undefined
+  /** For `cairn run`: the folder of the temporary files. For `cairn connect`: the user's home. */
   folder: string
 }
 

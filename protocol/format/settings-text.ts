@@ -38,6 +38,7 @@ export const SPELLINGS: Record<SyntaxName, Spelling> = {
       return `<${name}>${lines}${lines && '\n'}${sections.join('')}</${name}>`
     },
   },
+  lines: { entry: (_name, value) => plainText(value), section: withoutHead },
   whole: { entry: (_name, value) => plainText(value), section: withoutHead },
 }
 

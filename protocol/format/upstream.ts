@@ -6,10 +6,12 @@ import type { Manifest, VersionKey } from '../contract/records/packages.js'
 import type { RepositoryRecord } from '../contract/records/repositories.js'
 import type { Bytes } from '../runtime/bytes.js'
 import type { ArrivedUpstreamFile } from './arrived-file.js'
+import type { DownloadSite } from './download-site.js'
 import type { VersionFacts } from './facts.js'
 import type { UpstreamIndexSupport } from './index-set.js'
 import type { PackageIdentity } from './package-identity.js'
 import type { SectionSupport } from './sections.js'
+import type { UpstreamProbe } from './upstream-probe.js'
 
 /** How to read registries of an ecosystem as upstreams. */
 export interface UpstreamProtocol {
@@ -101,6 +103,12 @@ export interface UpstreamProtocol {
    * had. Default: there are none.
    */
   locateElsewhere?(path: string, upstream: FileLocator): AsyncIterable<LocatedFile>
+  /** For upstreams without a listing: what the settings of a remote repository say about its site. Default: every file is fixed. */
+  site?(repository: RepositoryRecord): DownloadSite
+  /** The words for the sites that the format knows, each of which may have clients of its own. */
+  readonly presets?: readonly string[]
+  /** The version that has this address at any host, so that a mirror of that host refuses it if it is blocked. Default: only its path tells. */
+  versionAt?(url: URL): VersionKey | undefined
   /** Whether the usual upstreams tell no date that their own server assigned, neither in an index nor for a file. Default: they do. */
   readonly isUndated?: boolean
   /** Where administrators find the address of the registry that their clients use so far. */
@@ -161,22 +169,6 @@ export interface UpstreamQuestion {
   args: readonly string[]
   /** Finds the address in the output. */
   address: RegExp
-}
-
-/** Shows whether an address leads to a registry of the ecosystem. */
-export interface UpstreamProbe {
-  entry?: {
-    /** Documents that clients read before any package, relative to the upstream's URL. The first one that exists is judged. */
-    paths: readonly string[]
-    /** Matches within the first 256 KiB of such a document, read as Latin-1. */
-    pattern: RegExp
-    /** Whether an upstream with this address is useless without one of the documents. Default: no. */
-    isRequired?(upstream: URL): boolean
-    /** Asks by POST. */
-    query?: { headers: Record<string, string>; body: string }
-  }
-  /** A small package that the ecosystem's public registry has. Its listing is read if there is no entry document. */
-  sample?: string
 }
 
 export interface FileLocator extends Pick<DocumentSource, 'base' | 'read'> {

@@ -58,6 +58,7 @@ export class Arrival {
   #state: 'arriving' | 'taken' | 'failed' = 'arriving'
   #waiting: (() => void)[] = []
   #readWritten: ReadWritten | undefined
+  #lastCheck: ((file: FileRecord) => Promise<void>) | undefined
   #readers = 0
   #isAwaited = true
   #linger: NodeJS.Timeout | undefined
@@ -75,18 +76,23 @@ export class Arrival {
     const onWriting = (read: ReadWritten) => {
       this.#readWritten = read
     }
-    this.done = take(this.#watch(body), onWriting).then(
-      (file) => {
+    this.done = take(this.#watch(body), onWriting)
+      .then(async (file) => {
+        if (this.#lastCheck) await this.#lastCheck(file)
         this.#end('taken')
         return file
-      },
-      (error: unknown) => {
+      })
+      .catch((error: unknown) => {
         this.#end('failed')
         throw error
-      },
-    )
+      })
     // Each reader gets this error; without readers it must not end the process.
     this.done.catch(() => undefined)
+  }
+
+  /** Readers get the end only if the recorded file passes a check, which must be the same for all of them. It has no effect afterwards. */
+  endAfter(check: (file: FileRecord) => Promise<void>): void {
+    this.#lastCheck = check
   }
 
   /** How much has arrived, and how long that took. */

@@ -13,6 +13,7 @@ it('every block of commands on the pages about installing is pasted by a test', 
   const sources = [
     '.ci/platforms',
     'test/deploy/package.test.ts',
+    'test/clients/bare-machine.test.ts',
     'test/clients/offices.ts',
     'test/clients/one-name.test.ts',
     ...platforms.map((name) => `test/platforms/${name}`),

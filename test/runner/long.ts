@@ -16,6 +16,7 @@ const LONG = [
   'deploy/up.',
   'faults/',
   'formats/archive/zip.',
+  'formats/generic/sites/commands.',
   'formats/leased.',
   'formats/matrix.',
   'fuzz/readers.',

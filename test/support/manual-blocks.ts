@@ -12,6 +12,7 @@ const PAGES = [
   'nodes/new-office',
   'nodes/one-name',
   'nodes/certificates',
+  'clients/generic-new-machine',
 ]
 const HEADING_OR_BLOCK = /^#+ (.+)$|^ *```(\w*)\n([\s\S]*?)^ *```/gm
 

@@ -1,4 +1,5 @@
 /** Leads through the creation of a repository: the ecosystem, then what it is for, then its name. */
+
 import { formatList, repositoryList, repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { filledValue } from '../../form.js'
 import { type Html, html } from '../../html.js'
@@ -8,6 +9,7 @@ import type { AdminPage, PageContext } from '../page.js'
 import { byTitle, type FormatJson, KINDS, type RepositoryJson } from './kinds.js'
 import { memberChoices, memberFields } from './members.js'
 import { card, inWords } from './sections.js'
+import { settingFields, settingsIn } from './site-settings.js'
 import { upstreamProblem } from './upstreams.js'
 
 export const NEW_REPOSITORY = '/admin/new/repository'
@@ -81,6 +83,7 @@ interface Draft {
   key: string
   repo_type: string
   upstream_url?: string | undefined
+  settings?: Record<string, string | null>
   members?: string[]
   publish_to?: string | undefined
 }
@@ -88,14 +91,19 @@ interface Draft {
 /** The remote repository is created first, because its address is the field that is refused most often. */
 function draftsFor(form: URLSearchParams): Draft[] {
   const [key, type] = [form.get('key')?.trim() ?? '', form.get('type') ?? 'local']
-  const upstream_url = filledValue(form, 'upstream')
+  const settings = settingsIn(form)
+  const remote = {
+    repo_type: 'remote',
+    upstream_url: filledValue(form, 'upstream'),
+    ...(Object.values(settings).some(Boolean) && { settings }),
+  }
   const members = [...new Set(form.getAll('member').filter((member) => member !== ''))]
-  if (type === 'remote') return [{ key, repo_type: 'remote', upstream_url }]
+  if (type === 'remote') return [{ key, ...remote }]
   if (type === 'virtual') return [{ key, repo_type: 'virtual', members, publish_to: filledValue(form, 'publish_to') }]
   if (type !== 'set') return [{ key, repo_type: 'local' }]
   const [own, far, all] = SET.map((ending) => key + ending) as [string, string, string]
   return [
-    { key: far, repo_type: 'remote', upstream_url },
+    { key: far, ...remote },
     { key: own, repo_type: 'local' },
     { key: all, repo_type: 'virtual', members: [own, far], publish_to: own },
   ]
@@ -153,8 +161,10 @@ async function chooseRest(
   return html`<ul class="choices">${cards}</ul>
 ${forms.form('create', { button: 'Create', query: asked, hidden: asked }, (fields) => [
   fields.text('key', 'Name', { value: freeName(format, purpose, known), required: true, hint: 'Part of the address' }),
-  (purpose.type === 'remote' || purpose.type === 'set') &&
+  (purpose.type === 'remote' || purpose.type === 'set') && [
     fields.text('upstream', 'Address of the other registry', { required: true, hint: format.upstream_hint ?? '' }),
+    settingFields(fields, format.remote_settings?.filter(({ choices }) => choices) ?? []),
+  ],
   members && memberFields(fields, members, forms.typed('create')?.getAll('member') ?? []),
   fields.check('public', 'Anybody can read it, also without an account'),
   fields.more('Description and project', [

@@ -1,4 +1,5 @@
 /** Upstreams of remote repositories: whether they answer, what limits them, their credentials and their mirrors. */
+
 import type { z } from 'zod'
 import {
   type hostShape,
@@ -17,6 +18,7 @@ import { address } from '../address.js'
 import type { AdminPage, FormResult, FormSubmission, PageContext } from '../page.js'
 import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
 import { closed } from './sections.js'
+import { settingsIn, siteSection } from './site-settings.js'
 
 type Host = z.output<typeof hostShape>
 
@@ -83,7 +85,7 @@ const one: AdminPage = {
     const known = await repositoryOf(rest, params)
     const found = await rest.find(api`/upstreams`, upstreamList, { repository: known.key })
     const [status] = found?.items ?? []
-    const hasKeys = (await formatIn(rest, known))?.has_signed_upstreams
+    const { has_signed_upstreams: hasKeys, remote_settings: offered = [] } = (await formatIn(rest, known)) ?? {}
     const title = `Upstream of ${known.key}`
     if (known.repo_type !== 'remote')
       return { title, content: html`<p class="empty">${known.key} fetches nothing from another registry.</p>` }
@@ -92,7 +94,7 @@ const one: AdminPage = {
       content: html`${status?.hosts[0] && context.query.has(CHECKED) && outcome(status.hosts[0])}
 ${status && hostTable(status.hosts, context.nowMs)}
 ${administers && html`<div class="actions">${forms.form('check', { button: 'Check now' })}</div>`}
-${addressSection(known, context)}${status && [credentialSection(status.has_credentials, context), otherHosts(status, context)]}${administers && hasKeys && signingKeys(context)}`,
+${addressSection(known, context)}${offered.length > 0 && siteSection(known, offered, context)}${status && [credentialSection(status.has_credentials, context), otherHosts(status, context)]}${administers && hasKeys && signingKeys(context)}`,
     }
   },
   handlers: {
@@ -115,6 +117,7 @@ ${addressSection(known, context)}${status && [credentialSection(status.has_crede
         metadata_ttl_seconds: ttl === undefined ? null : Number(ttl),
       })
     },
+    site: ({ rest, params, form }) => change({ rest, params }, 'Saved the description', { settings: settingsIn(form) }),
     credentials: ({ rest, params, form }) =>
       change({ rest, params }, 'Set the credentials', { upstream_auth: credentialsOf(form) }),
     forget: ({ rest, params }) => change({ rest, params }, 'Removed the credentials', { upstream_auth: null }),

@@ -6,6 +6,7 @@
 import type { Position, Step } from '../../../protocol/contract/records/changes.js'
 import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { Manifest, VersionKey, VersionRecord, VersionReview } from '../../../protocol/contract/records/packages.js'
+import { isIndexKind, siteOf } from '../../../protocol/format/download-site.js'
 import type { VersionFacts } from '../../../protocol/format/facts.js'
 import { errorOf } from '../../../protocol/format/reason.js'
 import { AWAITS_APPROVAL, reviewRefusal } from '../../../protocol/registry/rules/review.js'
@@ -50,10 +51,10 @@ export async function admitArrival(
 }
 
 /** False for documents about a repository or a package, such as its newest version. */
-function isOfVersion({ format }: AdmissionContext, { file, ...key }: ArrivedFile): boolean {
+function isOfVersion({ format, repository }: AdmissionContext, { file, ...key }: ArrivedFile): boolean {
   const { upstream, grammar } = format
   if (!isAdmitted(format, key)) return false
-  if (!upstream?.listing) return true
+  if (!upstream?.listing) return !isIndexKind(siteOf(repository, upstream)?.kindOf(file.path))
   return (
     key.version !== '' && !(upstream.mutable?.(file.path) && grammar?.compare?.(key.version, key.version) === undefined)
   )

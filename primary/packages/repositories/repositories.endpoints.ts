@@ -124,7 +124,7 @@ const otherAuth = z
     description:
       'Credentials for other hosts at which the upstream has its files, under names of your choice. Each is sent only to addresses below its url, and is never returned; null removes one',
   })
-const setting = z.union([z.string().max(256), z.number(), z.null()])
+const setting = z.union([z.string().max(4096), z.number(), z.null()])
 const type = z.enum(['local', 'remote', 'virtual'])
 
 /** Describes the settings that the formats offer. */

@@ -38,7 +38,7 @@ import { changedSettings, type SettingChanges } from './setting-changes.js'
 export interface RepositoriesOptions extends OfferedRepositories {
   metadata: Metadata
   ledger: Ledger
-  /** Settings that a format offers for its local repositories. Default: none. */
+  /** Settings that a format offers for its repositories. Default: none. */
   settings?: (format: string) => Format['settings']
   /** How names and versions of a format are read, for checking rules. */
   grammar?: (format: string) => Grammar | undefined
@@ -368,8 +368,11 @@ export class Repositories {
     before: FormatSettings = {},
   ): Pick<RepositoryRecord, 'settings'> {
     const offered = this.#options.settings?.(format) ?? {}
-    if (type !== 'local' && Object.keys(changes).some((name) => !offered[name]?.isForAllTypes))
-      throw new RegistryError('invalid', 'Only a local repository has settings of that name')
+    for (const name of Object.keys(changes)) {
+      const owner = offered[name]?.isForRemote ? 'remote' : 'local'
+      if (type !== owner && Object.hasOwn(offered, name) && !offered[name]?.isForAllTypes)
+        throw new RegistryError('invalid', `Only a ${owner} repository has settings of that name`)
+    }
     const settings = changedSettings(offered, before, changes)
     return Object.keys(settings).length === 0 ? {} : { settings }
   }

@@ -1,4 +1,4 @@
-/** Changes to the settings that a format offers for its local repositories. */
+/** Changes to the settings that a format offers for its repositories. */
 
 import type { FormatSettings } from '../../../protocol/contract/records/repositories.js'
 import type { Format, FormatSetting } from '../../../protocol/format/format.js'
@@ -18,9 +18,13 @@ export function changedSettings(
     const setting = Object.hasOwn(offered, name) ? offered[name] : undefined
     if (!setting)
       throw invalid(`There is no setting ${JSON.stringify(name)}; there are ${listed(Object.keys(offered))}`)
-    if (value === null) settings.delete(name)
-    else if (fits(setting, value)) settings.set(name, value)
-    else throw invalid(`${name} must be ${allowed(setting)}`)
+    if (value === null) {
+      settings.delete(name)
+      continue
+    }
+    const problem = fits(setting, value) ? setting.problem?.(String(value)) : `must be ${allowed(setting)}`
+    if (problem !== undefined) throw invalid(`${name} ${problem}`)
+    settings.set(name, value)
   }
   return Object.fromEntries(settings)
 }

@@ -8,11 +8,11 @@ import type { Digest } from '../../../protocol/contract/records/files.js'
 import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { isMutable } from '../../../protocol/format/moving-paths.js'
 import { Retention } from '../../../protocol/registry/retention/retention.js'
 import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
-import { isMutable } from '../upstream/mutable.js'
 import type { Uses } from './uses.js'
 
 export interface CachedFilesParts {

@@ -7,7 +7,9 @@ import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { type SiteRequest, siteOf } from '../../../protocol/format/download-site.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { isMutable } from '../../../protocol/format/moving-paths.js'
 import type { FileSource, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
 import { ignoreOutage } from '../../../protocol/registry/kinds/checks.js'
 import { earliest, latest } from '../../../protocol/registry/kinds/dates.js'
@@ -29,7 +31,6 @@ import { Download, type RequestAgain } from './download.js'
 import { forgeRefusal, isAtForge } from './forges.js'
 import { gunzippedBody, isGzippedInTransit } from './gzipped-body.js'
 import { convertedBody, locateFile, locatorOf, replyWith } from './located-files.js'
-import { isMutable } from './mutable.js'
 import { PartSources } from './part-sources.js'
 import {
   blamingUpstream,
@@ -44,6 +45,7 @@ import {
 import type { RepositoryRequest, UpstreamRequester } from './requests.js'
 import type { UpstreamSections } from './sections.js'
 import type { SideDocuments } from './side-documents.js'
+import { isFolderInstead, type SiteArrival, type SiteRecord } from './site-files.js'
 import { TurnClaim } from './turns.js'
 import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
 
@@ -52,6 +54,7 @@ export interface UpstreamFilesParts {
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
+  describeSiteFile: (arrival: SiteArrival) => Promise<SiteRecord>
   metadata: Pick<Metadata, 'file' | 'stamp' | 'version' | 'versions'>
   ledger: { commit(proposal: Proposal): Promise<unknown> }
   blobs: Pick<Blobs, 'write' | 'open'>
@@ -100,14 +103,17 @@ export class UpstreamFiles {
     const isLocated = this.#parts.requests.formatOf(repository).upstream?.locateFile !== undefined
     const claim = new TurnClaim('awaited')
     const asked = [repository, wanted, claim] as const
-    const request = () => (isConditional ? this.#revalidate(...asked) : this.#request(...asked))
+    const site = siteOf(repository, this.#parts.requests.formatOf(repository).upstream)
+    const atSite = site?.requestFor(wanted.path)
+    if (site && !atSite) return undefined
+    const request = () => (isConditional || atSite ? this.#requestKnown(...asked, atSite) : this.#request(...asked))
     const drafted = draft && (await this.#replay(repository, wanted, draft))
     const found =
       drafted ?? (await (isLocated ? this.#requestLocated(...asked) : this.#orElsewhere(request(), ...asked)))
     if (!found) return undefined
     const { reply, again, owner, source } = found
     const isOfForge = isAtForge(this.#parts.requests, repository, wanted.path, reply.url)
-    if (GONE.has(reply.status) || reply.status === 304) {
+    if (GONE.has(reply.status) || reply.status === 304 || (atSite && isFolderInstead(atSite, reply))) {
       reply.cancel()
       const isRefused = isOfForge || (found.located !== undefined && REFUSALS.has(reply.status))
       if (isRefused && !wanted.held) throw forgeRefusal(repository, wanted.path, reply)
@@ -120,7 +126,8 @@ export class UpstreamFiles {
     // A file with a listed hash and size is judged by those, whatever its label.
     const hasHash = (owner.promised?.sha256 ?? source?.gitId) !== undefined
     const isAsListed = hasHash && listedSize !== undefined && (isGzipped || (contentLengthOf(reply) ?? size) === size)
-    const refusal = refusalOf(reply, source?.path ?? wanted.path, size, this.#parts.maxFileBytes, isAsListed)
+    const mayBePage = isAsListed || site?.kindOf(wanted.path) === 'page'
+    const refusal = refusalOf(reply, source?.path ?? wanted.path, size, this.#parts.maxFileBytes, mayBePage)
     if (refusal) {
       reply.cancel()
       throw refusal
@@ -184,9 +191,9 @@ export class UpstreamFiles {
     return { reply, owner: { ...owned, promised, publishedAt: owned.publishedAt ?? (file.upstreamAt || undefined) } }
   }
 
-  #again(repository: RepositoryRecord, request: RepositoryRequest): RequestAgain {
+  #again(repository: RepositoryRecord, request: RepositoryRequest, always = {}): RequestAgain {
     return (headers, claim) =>
-      this.#parts.requests.get(repository, { ...request, headers: { ...UNENCODED, ...headers }, claim })
+      this.#parts.requests.get(repository, { ...request, headers: { ...UNENCODED, ...always, ...headers }, claim })
   }
 
   async #requestLocated(
@@ -242,20 +249,24 @@ export class UpstreamFiles {
     return found ?? first
   }
 
-  async #revalidate(
+  /** Requests a file whose address needs no listing: a held one, which the upstream may only confirm, or one of a download site. */
+  async #requestKnown(
     repository: RepositoryRecord,
-    { path, package: name, owner }: OriginFileRequest,
+    { path, package: name, owner, held }: OriginFileRequest,
     claim: TurnClaim,
+    atSite: SiteRequest | undefined,
   ): Promise<FileReply | undefined> {
     const { requests, documents } = this.#parts
-    const before = await documentOf(documents, repository, path)
+    const before = held && (await documentOf(documents, repository, path))
     const url =
-      (await this.#parts.sections.urlOf(repository, path)) ?? fileUrl(requests.baseOf(repository), path, before)
-    const headers = { ...UNENCODED, ...conditionalHeaders(before) }
+      atSite?.url ??
+      (await this.#parts.sections.urlOf(repository, path)) ??
+      fileUrl(requests.baseOf(repository), path, before)
+    const headers = { ...UNENCODED, ...atSite?.headers, ...conditionalHeaders(before) }
     const request = { subject: name, url, headers, isFile: true, claim }
     const reply = await requests.get(repository, request)
     const owned = await owner()
-    return owned && { reply, again: this.#again(repository, request), owner: owned }
+    return owned && { reply, again: this.#again(repository, request, atSite?.headers), owner: owned }
   }
 
   /** For a package that nobody has asked for yet, the file is requested together with its document, from where it most likely is. */
@@ -310,7 +321,7 @@ export class UpstreamFiles {
     body: AsyncIterable<Uint8Array>,
     arriving: Pick<WriteOptions, 'size' | 'onWriting'>,
   ): Promise<FileRecord> {
-    const { requests, blobs, metadata, documents, maxFileBytes } = this.#parts
+    const { requests, blobs, metadata, documents, maxFileBytes, ledger, by } = this.#parts
     const format = requests.formatOf(repository)
     const { path } = wanted
     const options = { hashes: format.hashes, limit: maxFileBytes, ...arriving }
@@ -322,7 +333,11 @@ export class UpstreamFiles {
       format.upstream?.checkFile?.(path, (await blobs.open(stored, repository.scope)).read()),
     )
     const held = wanted.held ?? (await metadata.file(repository.scope, path))
-    if (held?.digest !== stored.digest) await this.#record(repository, wanted, stored, format)
+    const site = siteOf(repository, format.upstream)
+    const upstream = locatorOf(this.#parts, repository, wanted.package)
+    const described = site && (await this.#parts.describeSiteFile({ repository, site, path, stored, reply, upstream }))
+    if (held?.digest !== stored.digest) await this.#record(repository, wanted, stored, format, described)
+    else if (described?.steps.length) await ledger.commit({ scope: repository.scope, steps: described.steps, by })
     if (isMutable(repository, format, path))
       await documents.put(repository.scope, path, { ...validators(repository, reply), urls: {} })
     const file = await metadata.file(repository.scope, path)
@@ -346,7 +361,13 @@ export class UpstreamFiles {
     return { hash: sum.hash, document }
   }
 
-  async #record(repository: RepositoryRecord, wanted: OwnedFile, stored: StoredBlob, format: Format): Promise<void> {
+  async #record(
+    repository: RepositoryRecord,
+    wanted: OwnedFile,
+    stored: StoredBlob,
+    format: Format,
+    { meta, steps }: SiteRecord = { meta: '', steps: [] },
+  ): Promise<void> {
     const { metadata, ledger, now, by } = this.#parts
     const { scope } = repository
     const { path, upstreamAt = '' } = wanted
@@ -355,11 +376,11 @@ export class UpstreamFiles {
       (await format.upstream?.identify?.((await this.#parts.blobs.open(stored, scope)).read())) ?? wanted
     const step: Step = format.upstream?.listing
       ? { kind: 'hold', package: name, version, file }
-      : { kind: 'publish', manifest: { package: name, version, files: [file], meta: '', publishedAt: now() } }
+      : { kind: 'publish', manifest: { package: name, version, files: [file], meta, publishedAt: now() } }
     if (format.upstream?.listing?.sections) await this.#parts.sections.noteUse(repository, name)
     const redeploy = wanted.isReplaced || isMutable(repository, format, path) ? { redeploy: true } : {}
     try {
-      await ledger.commit({ scope, steps: [step], by, ...redeploy })
+      await ledger.commit({ scope, steps: [step, ...steps], by, ...redeploy })
       // A file that no section lists adds to the versions of its package.
       if (format.upstream?.listing?.sections && !wanted.promised)
         await this.#parts.sections.noteChange(repository, name)
@@ -384,13 +405,13 @@ function refusalOf(
   path: string,
   size: number | undefined,
   most: number,
-  isAsListed: boolean,
+  mayBePage: boolean,
 ): RegistryError | undefined {
   // Servers label archives as encoded whatever was asked for; their bytes are the file, as every download program stores them.
   if (!['identity', 'gzip', 'x-gzip'].includes(headers.get('content-encoding')?.toLowerCase() ?? 'identity'))
     return invalidReply(url, 'an encoding that was not asked for')
   if (size !== undefined && size > most) return invalidReply(url, `a file of more than ${most} bytes`)
-  return !isAsListed && isLabelledAsPage(headers) && !isNamedAsPage(path) ? new WebPageError(path, url) : undefined
+  return !mayBePage && isLabelledAsPage(headers) && !isNamedAsPage(path) ? new WebPageError(path, url) : undefined
 }
 
 /**

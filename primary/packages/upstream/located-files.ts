@@ -1,6 +1,7 @@
 /** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is kept. */
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { isMutable } from '../../../protocol/format/moving-paths.js'
 import type { FileLocator, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
 import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
 import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -10,7 +11,6 @@ import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamReply } from './client.js'
 import { readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
-import { isMutable } from './mutable.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequester } from './requests.js'
 import type { SideDocuments } from './side-documents.js'

@@ -32,6 +32,7 @@ import { GONE, requireFound } from './reply.js'
 import { UpstreamRequests, type UpstreamRequestsParts } from './requests.js'
 import { UpstreamSections } from './sections.js'
 import { SideDocuments } from './side-documents.js'
+import { describeSiteFile, type SiteArrival } from './site-files.js'
 import { checkSplitListing } from './split-listing.js'
 import { TurnClaim } from './turns.js'
 import { UnusableAnswers } from './unusable-answers.js'
@@ -82,7 +83,13 @@ export class UpstreamOrigin implements RepositoryOrigin {
     this.#requests = requests
     this.#sideDocuments = new SideDocuments({ ...parts, requests, nowMs: () => Date.parse(parts.now()) })
     this.#sections = new UpstreamSections({ ...parts, requests })
-    const forFiles = { ...parts, requests, sections: this.#sections, sideDocuments: this.#sideDocuments }
+    const forFiles = {
+      ...parts,
+      requests,
+      sections: this.#sections,
+      sideDocuments: this.#sideDocuments,
+      describeSiteFile: (arrival: SiteArrival) => describeSiteFile(parts, arrival),
+    }
     this.#files = new UpstreamFiles(forFiles)
     this.drafts = new UpstreamDrafts(forFiles)
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })

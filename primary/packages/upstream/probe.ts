@@ -2,9 +2,12 @@
  * Finds out whether Cairn can use an upstream, by reading what the format would read first (`UpstreamProtocol.probe`). Nothing is stored.
  * An upstream counts as usable only if one of its documents has shown that.
  */
+
 import { constants, gunzipSync } from 'node:zlib'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { UpstreamProbe, UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import { siteOf } from '../../../protocol/format/download-site.js'
+import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { UpstreamProbe } from '../../../protocol/format/upstream-probe.js'
 import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -67,7 +70,7 @@ async function verdictOn(
   repository: RepositoryRecord,
   upstream: UpstreamProtocol,
 ): Promise<ProbeVerdict> {
-  const { entry, sample } = upstream.probe ?? {}
+  const { entry, sample } = siteOf(repository, upstream)?.probe ?? upstream.probe ?? {}
   const base = parts.requests.baseOf(repository)
   const absent: string[] = []
   if (entry) {

@@ -9,7 +9,9 @@ import type pg from 'pg'
 import type { Change } from '../../../protocol/contract/records/changes.js'
 import type { Digest, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { siteOf } from '../../../protocol/format/download-site.js'
 import type { Format } from '../../../protocol/format/format.js'
+import { isMutable } from '../../../protocol/format/moving-paths.js'
 import type { RepositoryOrigin } from '../../../protocol/registry/kinds/origin.js'
 import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -17,7 +19,6 @@ import type { Arrival } from '../../../protocol/stores/arrival.js'
 import type { Blobs, ContentStore, ListedBlob, Upload, WriteOptions } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
-import { isMutable } from './mutable.js'
 
 export interface RemoteBlobsParts {
   declared: DeclaredState
@@ -224,6 +225,7 @@ export class RemoteBlobs implements Blobs {
       const { lookup } = format?.upstream ?? {}
       if (lookup?.sourceOf && lookup.referenceOf(name)) return true
       if (record?.type !== 'remote' || record.snapshot || !format) return true
+      if (siteOf(record, format.upstream)?.kindOf(name) === 'generated') return true
       return isMutable(record, format, name) || format.upstream?.mayBeGenerated?.(name)
     })
     const stay = new Set(staying.map(({ digest }) => digest))

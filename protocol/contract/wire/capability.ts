@@ -10,8 +10,9 @@
  *  4: 0.2.0: corrections of the signed time (log/signed-time.ts); `clockMs` in heartbeats
  *  5: 0.2.0: sync policies with `newest`, `platforms` and globs over tags (sync-policy.ts)
  *  6: 0.2.0: listings with versions whose entries are fetched on demand (`DocumentSource.needsEntry`)
+ *  7: 0.2.0: download sites: moving paths, queries, and the blocks of other repositories (format/download-site.ts)
  */
-export const CAPABILITY = 6
+export const CAPABILITY = 7
 
 export function capabilityOf(heartbeat: {
   capability?: number | undefined

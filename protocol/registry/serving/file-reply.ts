@@ -3,6 +3,7 @@
 import { type FileRecord, modifiedAt } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
+import { isMutable } from '../../format/moving-paths.js'
 import type { Repository } from '../../format/repository.js'
 import { contentTypeOf, downloadHeaders } from '../../http/mime.js'
 import type { Reply } from '../../http/reply.js'
@@ -39,7 +40,7 @@ export async function fileReply(
   const { record } = repository
   const bytes = request.method === 'HEAD' ? unread(file.size) : await repository.open(file)
   if (request.method === 'GET') count?.(record, file.path)
-  const about = described(format, record, file.path, isPublic)
+  const about = described(format, repository, file.path, isPublic)
   if (bytes.link && !CONDITIONS.some((name) => request.headers.has(name)))
     return {
       status: 307,
@@ -70,7 +71,7 @@ export function arrivingReply(
   return {
     status: 200,
     headers: {
-      ...described(format, record, path, isPublic),
+      ...described(format, repository, path, isPublic),
       ...lastModifiedHeader(arrival),
       'x-cairn-source': 'upstream',
     },
@@ -84,9 +85,12 @@ export function lastModifiedHeader({ upstreamAt }: Arrival): Record<string, stri
 }
 
 /** The headers that follow from the path alone. */
-function described(format: Format, record: RepositoryRecord, path: string, isPublic: boolean): Record<string, string> {
+function described(format: Format, repository: Repository, path: string, isPublic: boolean): Record<string, string> {
   const type = format.contentType?.(path) ?? contentTypeOf(path)
-  const changes = record.redeploy || (record.type !== 'local' && format.upstream?.mutable?.(path) === true)
+  // The members of a virtual repository have their own settings for what moves at a download site.
+  const members = format.upstream?.site && repository.virtual?.members
+  const changes =
+    isMutable(repository.record, format, path) || members?.some(({ record }) => isMutable(record, format, path))
   const caching = `${isPublic ? 'public' : 'private'}, ${changes ? 'no-cache' : IMMUTABLE}`
   return Object.assign({ 'content-type': type, 'cache-control': caching }, downloadHeaders(path, type))
 }

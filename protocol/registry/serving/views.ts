@@ -4,11 +4,13 @@ import type { Digest, ScopedPath } from '../../contract/records/files.js'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord, RepositoryRules } from '../../contract/records/repositories.js'
 import type { SafeguardsRecord } from '../../contract/records/safeguards.js'
+import { siteOf } from '../../format/download-site.js'
 import { type Format, formatMissingError } from '../../format/format.js'
 import type { Grammar } from '../../format/grammar.js'
 import type { UpstreamIndexSupport } from '../../format/index-set.js'
 import type { ReasonSource } from '../../format/reason.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../../format/repository.js'
+import type { UpstreamProtocol } from '../../format/upstream.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Memo } from '../../runtime/memo.js'
 import { sha256 } from '../../runtime/sha256.js'
@@ -33,11 +35,13 @@ import { hasReviews, reviewReasons } from '../rules/review.js'
 import { RuleSet } from '../rules/rule-set.js'
 import { safeguardReasons, safeguardsFor } from '../rules/safeguards.js'
 import { withUndated } from '../rules/undated.js'
+import { BlocksOfRegistry } from './other-blocks.js'
 
 export interface ViewOptions {
   metadata: Pick<
     Metadata,
     | 'repository'
+    | 'repositories'
     | 'scope'
     | 'file'
     | 'version'
@@ -49,6 +53,7 @@ export interface ViewOptions {
     | 'package'
   > &
     ScreenParts['metadata']
+  formats: readonly Format[]
   /** Opens a hosted or remote repository. */
   open: (record: RepositoryRecord) => SingleRepository
   /** Whether the format comes from a module that is not loaded. Default: all formats are known. */
@@ -121,9 +126,12 @@ export class RepositoryViews {
   readonly #members = new WeakMap<RepositoryRecord, { configured: number; members: readonly RepositoryMember[] }>()
   readonly #virtuals = new WeakMap<RepositoryRecord, SharedVirtual>()
   readonly #listedFiles: ListedFiles
+  readonly #upstreams: ReadonlyMap<string, UpstreamProtocol | undefined>
+  #blocks: BlocksOfRegistry | undefined
 
   constructor(options: ViewOptions) {
     this.#options = options
+    this.#upstreams = new Map(options.formats.map(({ name, upstream }) => [name, upstream]))
     this.#listedFiles = new ListedFiles(options.metadata)
   }
 
@@ -407,6 +415,9 @@ export class RepositoryViews {
     const advisor = advisories?.advisor(record) ?? advisories?.repackagedMalware(record)
     // Malware is the first thing to say about a version.
     if (advisor) sources.unshift(advisor)
+    const site = siteOf(record, this.#upstreamOf(record))
+    const elsewhere = site && this.#otherBlocks()
+    if (elsewhere?.reasons) sources.push(elsewhere.reasons)
     if (sources.length === 0) return repository
     if (!isForWriter && hasReviews(record)) sources.push(reviewReasons(record.key))
     const allowsUndated = record.type === 'remote' && metadata.access('safeguards', 'registry')?.undated === 'allow'
@@ -422,9 +433,24 @@ export class RepositoryViews {
     for (const [key, view] of screened)
       if (screened.size >= VIEWS || !key.startsWith(view.reasons.digest)) screened.delete(key)
     const rules = { reasons: joined, grammar: grammar(record) ?? {}, nowMs }
-    const made = screen(repository, { ...rules, metadata, parts: parts?.(record), isForWriter })
+    const mirror = site && { site, elsewhere: elsewhere?.reasons && elsewhere }
+    const made = screen(repository, { ...rules, metadata, parts: parts?.(record), isForWriter, mirror })
     screened.set(digests, { repository: made, reasons: joined })
     return made
+  }
+
+  #upstreamOf(record: RepositoryRecord): UpstreamProtocol | undefined {
+    return record.type === 'remote' ? this.#upstreams.get(record.format) : undefined
+  }
+
+  #otherBlocks(): BlocksOfRegistry {
+    if (this.#blocks?.configured !== this.#options.metadata.configured)
+      this.#blocks = new BlocksOfRegistry({
+        ...this.#options,
+        upstreamOf: (record) => this.#upstreamOf(record),
+        members: (record) => this.members(record),
+      })
+    return this.#blocks
   }
 
   #open(record: RepositoryRecord): Opened {

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type GuideTarget, TOKEN } from '../../format/client-guide.js'
-import { canConnect, clientNamesOf, guideKindOf, guidesOf } from '../../format/client-lines.js'
+import { canConnect, clientNamesOf, guideKindOf, guidesOf, mirroredSiteOf } from '../../format/client-lines.js'
 import type { Format } from '../../format/format.js'
 import { stepsOf } from '../../format/guide-text.js'
 import { hasTagsForVersions } from '../../format/tagged.js'
@@ -30,7 +30,7 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
     reply: guideShape,
     handle: async ({ repository, principal, request, query }) => {
       const format = formats.find(({ name }) => name === repository.format)
-      const target = targetOf(repository, principal, request)
+      const target = { ...targetOf(repository, principal, request), mirroredSite: mirroredSiteOf(repository, formats) }
       if (query.site) target.base = repositoryUrl(query.site, repository.key)
       const receiver = publishMemberOf(repository, (key) => metadata.repository(key)) ?? repository
       const takesFiles = receiver.type === 'local' && gate.allowedPrefixes(principal, receiver, ['write']).length > 0
@@ -44,7 +44,7 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
             file,
           })),
         })),
-        has_setup: format !== undefined && canConnect(format),
+        has_setup: format !== undefined && canConnect(format, target.mirroredSite),
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
         upload: endings ? { endings: [...endings], fields: [...fields] } : null,
       }
@@ -83,6 +83,10 @@ export function formatsEndpoint({ formats }: { formats: readonly Format[] }) {
         has_signed_upstreams:
           (format.upstream?.indexSets?.signed ?? format.upstream?.indexSets?.pemSigned) !== undefined,
         upstream_hint: format.upstream?.whereToFind ?? null,
+        remote_settings: Object.entries(format.settings ?? {}).flatMap(
+          ([name, { description, values, isForRemote }]) =>
+            isForRemote ? { name, description, ...(Array.isArray(values) && { choices: [...values] }) } : [],
+        ),
       })),
     }),
   })

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { Principal } from '../../contract/records/principal.js'
 import { readProperties } from '../../contract/records/properties.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import { guideKindOf } from '../../format/client-lines.js'
+import { guideKindOf, mirroredSiteOf } from '../../format/client-lines.js'
 import type { Format } from '../../format/format.js'
 import { snippetText } from '../../format/guide-text.js'
 import { ownFormatName } from '../../format/own-name.js'
@@ -99,6 +99,7 @@ function repositoryReads(reads: ReadOptions) {
             repositoryJson(record, {
               origin: siteUrl(request),
               inspects: inspects(gate, principal, record),
+              mirroredSite: mirroredSiteOf(record, reads.formats),
               members: seenMembers(reads, principal, record).map(({ member_key }) => member_key),
             }),
           ),
@@ -118,6 +119,7 @@ function repositoryReads(reads: ReadOptions) {
           origin: siteUrl(request),
           usedBytes: gate.maySeeMetadata(principal, repository) ? await usage?.(repository.scope) : undefined,
           inspects: inspects(gate, principal, repository),
+          mirroredSite: mirroredSiteOf(repository, reads.formats),
           members: seenMembers(reads, principal, repository).map(({ member_key }) => member_key),
         }),
         ...(reads.holds?.(repository) === false && { is_held: false as const }),
@@ -259,7 +261,14 @@ export function snippetOf(record: RepositoryRecord, formats: readonly Format[], 
     key: record.key,
     format: record.format,
     url,
-    snippet: format ? snippetText(format, { base: url, key: record.key, ...guideKindOf(record) }) : '',
+    snippet: format
+      ? snippetText(format, {
+          base: url,
+          key: record.key,
+          ...guideKindOf(record),
+          mirroredSite: mirroredSiteOf(record, formats),
+        })
+      : '',
   }
 }
 

@@ -69,6 +69,13 @@ export const repositoryShape = z
     used_bytes: z.number().nullable().meta({ description: 'Null where it is not known: in lists, and at nodes' }),
     upstream_url: z.string().nullable().meta({ description: 'Shown to those who administer or audit the repository' }),
     upstream_mirrors: z.array(z.string()).optional().meta({ description: 'Shown like upstream_url' }),
+    mirrored_site: z
+      .object({ preset: z.string(), addresses: z.array(z.string()) })
+      .optional()
+      .meta({
+        description:
+          'For the mirror of a download site with a preset. `addresses`: the folders that its paths name by their hosts',
+      }),
     metadata_ttl_seconds: z
       .number()
       .nullable()
@@ -161,6 +168,10 @@ export const formatShape = z
       .boolean()
       .meta({ description: 'Whether remote repositories can check signatures with `upstream_keys`' }),
     upstream_hint: z.string().nullable().meta({ description: 'Where to find the address for a remote repository' }),
+    remote_settings: z
+      .array(z.object({ name: z.string(), description: z.string(), choices: z.array(z.string()).optional() }))
+      .optional()
+      .meta({ description: 'The `settings` that only its remote repositories have' }),
   })
   .meta({ id: 'Format' })
 export const formatList = z.object({ items: z.array(formatShape) })
@@ -243,6 +254,7 @@ export interface RepositoryExtras {
   inspects?: boolean
   /** Keys of the members that the principal may see. */
   members: string[]
+  mirroredSite?: z.input<typeof repositoryShape>['mirrored_site']
 }
 
 export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtras): z.input<typeof repositoryShape> {
@@ -262,6 +274,7 @@ export function repositoryJson(record: RepositoryRecord, extras: RepositoryExtra
     ...(extras.inspects && record.mirrors ? { upstream_mirrors: record.mirrors } : {}),
     ...(record.type === 'remote' ? { metadata_ttl_seconds: record.metadataTtlSeconds ?? null } : {}),
     ...(record.type === 'virtual' ? {} : { max_staleness_seconds: stalenessBound(record) ?? null }),
+    ...(extras.mirroredSite && { mirrored_site: extras.mirroredSite }),
     ...(record.settings ? { settings: record.settings } : {}),
     ...(record.formerNames ? { former_names: record.formerNames } : {}),
     ...(record.hosts ? { hosts: record.hosts } : {}),

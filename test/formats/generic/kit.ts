@@ -3,6 +3,7 @@
 import { program } from '../../clients/client.js'
 import type { FormatKit } from '../kit.js'
 import { imports } from './imported.js'
+import { lockFiles } from './lock-files.js'
 import { publishing } from './publishing.js'
 import { readers } from './readers.js'
 import { routes, sample } from './sample.js'
@@ -16,6 +17,7 @@ export const genericKit: FormatKit = {
   routes,
   publishing,
   readers,
+  lockFiles,
   client: (url) => ({ client: program('curl'), runs: [['-fsSO', `${url}/moss/file.txt`]], leaves: 'file.txt' }),
   upstream: {},
 }

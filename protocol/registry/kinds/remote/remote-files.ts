@@ -7,7 +7,9 @@ import type { LRUCache } from 'lru-cache'
 import type { PromisedHashes } from '../../../contract/records/files.js'
 import type { FileRecord } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import { isIndexKind, siteOf } from '../../../format/download-site.js'
 import { AWAY, type UpstreamFreshness } from '../../../format/freshness.js'
+import { isMutable } from '../../../format/moving-paths.js'
 import type { FileOwner } from '../../../format/repository.js'
 import type { OwningVersion } from '../../../format/upstream.js'
 import { lru } from '../../../runtime/lru.js'
@@ -102,7 +104,7 @@ export class RemoteFiles {
   }
 
   #mutable(path: string): boolean {
-    return this.#record.redeploy || this.#parts.upstream.mutable?.(path) === true
+    return isMutable(this.#record, this.#parts, path)
   }
 
   /** Whether the origin last said that it lacks the file, or the package whose listing would have to name it. */
@@ -161,9 +163,13 @@ export class RemoteFiles {
     return { kept: async () => 'all', ask, confirmedMs: Date.parse(held.publishedAt) }
   }
 
-  /** Clients get a large replacement while it arrives. Until its first bytes are available, they get the held file. */
+  /**
+   * Clients get a large replacement while it arrives. Until its first bytes are available, they get the held file. The index of a download
+   * site must have been verified first, since a wrong one would fail every client.
+   */
   async #replace(path: string, arrival: Arrival): Promise<void> {
-    if (await arrival.begun()) return
+    const isIndex = isIndexKind(siteOf(this.#record, this.#parts.upstream)?.kindOf(path))
+    if (await (isIndex ? arrival.whole() : arrival.begun())) return
     const arriving = Promise.resolve(arrival)
     this.#arriving.set(path, arriving)
     const forget = () => void (this.#arriving.get(path) === arriving && this.#arriving.delete(path))

@@ -6,16 +6,23 @@ import type { SingleRepository } from '../../../format/repository.js'
 import { type ComposedParts, ComposedRepository } from './composed.js'
 import { ComposedForWriters } from './for-writers.js'
 import { ScreenedRepository } from './screened.js'
+import { ScreenedSite, type SiteParts } from './site.js'
 
 export interface ScreenParts extends Omit<ComposedParts, 'composition' | 'packageOf'> {
   /** The result of `compositeParts`. */
   parts: Format['parts']
   /** The repository is for a client that changes it. */
   isForWriter?: boolean
+  /** Set for the mirror of a download site. */
+  mirror?: Pick<SiteParts, 'site' | 'elsewhere'> | undefined
 }
 
-export function screen(repository: SingleRepository, { parts, isForWriter, ...rest }: ScreenParts): ScreenedRepository {
+export function screen(
+  repository: SingleRepository,
+  { parts, isForWriter, mirror, ...rest }: ScreenParts,
+): ScreenedRepository {
   const { reasons, grammar, nowMs } = rest
+  if (mirror) return new ScreenedSite(repository, { reasons, grammar, nowMs, ...mirror })
   if (!parts?.composition) return new ScreenedRepository(repository, reasons, grammar, nowMs)
   if (isForWriter) return new ComposedForWriters(repository, reasons, grammar, nowMs)
   return new ComposedRepository(repository, { ...rest, composition: parts.composition, packageOf: parts.packageOf })

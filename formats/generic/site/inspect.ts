@@ -1,0 +1,117 @@
+/**
+ * Looks at a file that has arrived from a download site, before it is recorded. Its checksums are verified. The companions of a moving file
+ * are read now and recorded with it, so that a client never gets the checksum or the signature of other bytes.
+ */
+import { type ArrivedSiteFile, isIndexKind, type SiteReader } from '../../../protocol/format/download-site.js'
+import { urlBelow } from '../../../protocol/format/upstream-url.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { filesBeside } from '../../text/beside.js'
+import { requireSum, sumInText, sumOf } from './checksums.js'
+import { type ChecksumSource, fileNameOf, type PublishedSum } from './preset.js'
+import { queryOf, questionAt } from './question.js'
+import type { Site } from './site.js'
+import { parseState, type SiteState } from './state.js'
+
+type ReadDocument = (url: URL) => Promise<Buffer | undefined>
+
+const MOST_LIST_BYTES = 4 * 1024 * 1024
+const MOST_COMPANION_BYTES = 32 * 1024
+const REMEMBERED_SECONDS = 3600
+const TYPES: readonly [NonNullable<SiteState['type']>, RegExp][] = [
+  ['html', /^text\/html\b/i],
+  ['json', /^application\/(?:[\w.-]{1,60}\+)?json\b/i],
+  ['text', /^text\/plain\b/i],
+]
+const SIGNATURE = /^\.(?:asc|sig)$/
+
+export async function inspect(site: Site, file: ArrivedSiteFile, upstream: SiteReader): Promise<string> {
+  const { path, query } = questionAt(file.path)
+  const kind = site.kindOf(file.path)
+  const sent = site.preset.checksumIn?.(file.headers)
+  if (sent) await requireSum(file, sent, 'its own headers')
+  const isDocument = kind === 'page' || query !== '' || filesBeside(path).length > 0
+  const url = isDocument ? undefined : site.urlOf(path)
+  const read = readingOnce(upstream)
+  const verify = async (source: ChecksumSource) => {
+    const sum = url && (await publishedSum(source, url, upstream, read))
+    if (sum) await requireSum(file, sum, fileNameOf(source.document))
+  }
+  const sources = site.checksumsOf(path).filter(({ document }) => document !== fileNameOf(path))
+  const [companions] = await Promise.all([
+    url && companionsOf(file, url, site.companionsOf(path), read),
+    ...sources.map(verify),
+  ])
+  const state: SiteState = { ...(isIndexKind(kind) && ofReply(site, file, kind === 'page')), ...companions }
+  return Object.keys(state).length === 0 ? '' : JSON.stringify(state)
+}
+
+async function publishedSum(
+  { document, name, parse }: ChecksumSource,
+  file: URL,
+  upstream: SiteReader,
+  read: ReadDocument,
+): Promise<PublishedSum | undefined> {
+  const url = urlBelow(new URL('.', file), document)
+  if (!parse) return sumInText(String((await read(url)) ?? ''), name, document.startsWith(`${name}.`))
+  const summarize = async (whole: Uint8Array) => Buffer.from(JSON.stringify(parse(Buffer.from(whole).toString())))
+  const summary = await upstream.read(url.href, REMEMBERED_SECONDS, summarize).catch(ignoreUnreadable)
+  const sums: Record<string, string> = JSON.parse(Buffer.from(summary ?? '{}').toString())
+  return Object.hasOwn(sums, name) ? sumOf(sums[name]) : undefined
+}
+
+/** A signature that the replaced bytes had is outdated, since the upstream is in the middle of a release. Clients then get it by itself. */
+async function companionsOf(
+  file: ArrivedSiteFile,
+  url: URL,
+  endings: readonly string[],
+  read: ReadDocument,
+): Promise<Pick<SiteState, 'companions'>> {
+  const before = parseState(file.replacedMeta).companions ?? {}
+  const found = await Promise.all(
+    endings.map(async (ending): Promise<[string, string][]> => {
+      const content = await read(new URL(url.href + ending))
+      if (!content || content.length > MOST_COMPANION_BYTES) return []
+      const encoded = content.toString('base64')
+      if (SIGNATURE.test(ending)) return encoded === before[ending] ? [] : [[ending, encoded]]
+      const name = fileNameOf(file.path)
+      const sum = sumInText(String(content), name, true)
+      if (sum) await requireSum(file, sum, name + ending)
+      return [[ending, encoded]]
+    }),
+  )
+  return found.flat().length === 0 ? {} : { companions: Object.fromEntries(found.flat()) }
+}
+
+/** A redirect is recorded only if it stays within the mirror and has no query, which might be a signature. */
+function ofReply(site: Site, { path: recorded, url, headers }: ArrivedSiteFile, isPage: boolean): SiteState {
+  const type = TYPES.find(([, pattern]) => pattern.test(headers.get('content-type') ?? ''))?.[0]
+  const location = isPage && url.search === '' ? site.pathOf(url) : undefined
+  const links = [
+    ...(headers.get('link') ?? '').matchAll(/<[^<>?]*\?([^<>]*)>\s*;\s*rel="?(next|prev|first|last)\b/g),
+  ].map(([, query, relation = '']) => [relation, queryOf(new URLSearchParams(query))])
+  return {
+    ...(type && { type }),
+    ...(/gzip/i.test(headers.get('content-encoding') ?? '') && { isGzip: true }),
+    ...(location !== undefined && location !== questionAt(recorded).path && { location }),
+    ...(links.length > 0 && { links: Object.fromEntries(links) }),
+  }
+}
+
+/** Some sites answer every unknown path with a page. */
+function readingOnce(upstream: SiteReader): ReadDocument {
+  const documents = new Map<string, ReturnType<ReadDocument>>()
+  const read = async (href: string) => {
+    const reply = await upstream.get(href, undefined, MOST_LIST_BYTES).catch(ignoreUnreadable)
+    return reply && !/^\s*</.test(reply.body.toString('latin1', 0, 256)) ? reply.body : undefined
+  }
+  return ({ href }) => {
+    const document = documents.get(href) ?? read(href)
+    documents.set(href, document)
+    return document
+  }
+}
+
+/** An upstream that sends something else has no such document. One that breaks off or is unavailable fails the download. */
+function ignoreUnreadable(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.code === 'upstream')) throw error
+}
