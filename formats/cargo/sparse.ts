@@ -20,11 +20,10 @@ const TURN = 200
  * The URLs for downloads and the web API. Both are at the address that the client itself used, because cargo does not try any other. Cargo
  * sends its token for the index and for downloads only if `auth-required` is set, and then refuses to work without a token.
  */
-export async function readConfig({ base, repository, isOpen }: RouteCall<unknown>): Promise<Reply> {
+export async function readConfig({ base, isOpen }: RouteCall<unknown>): Promise<Reply> {
   const body = JSON.stringify({
     dl: `${base}/api/v1/crates`,
-    // Without `api`, cargo reports that the registry supports neither publishing nor searching.
-    ...(repository.record.type === 'remote' ? {} : { api: base }),
+    api: base,
     ...(isOpen ? {} : { 'auth-required': true }),
   })
   return {

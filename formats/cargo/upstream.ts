@@ -4,7 +4,13 @@
  */
 
 import type { OfferedVersion } from '../../protocol/contract/records/listing.js'
-import type { DocumentSource, UpstreamListing, UpstreamProtocol } from '../../protocol/format/upstream.js'
+import type {
+  DocumentSource,
+  FileLocator,
+  LocatedFile,
+  UpstreamListing,
+  UpstreamProtocol,
+} from '../../protocol/format/upstream.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import { factsOf, fieldsIn } from '../text/facts.js'
@@ -21,6 +27,7 @@ const CHECKSUM = /^[0-9a-f]{64}$/
 /** Several times the largest number of versions of any public crate. Further lines are ignored. */
 const MAX_LINES = 100_000
 const CONFIG_SECONDS = 3600
+const INDEX_BYTES = 16 * 1024 * 1024
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 
 export const upstream: UpstreamProtocol = {
@@ -32,21 +39,33 @@ export const upstream: UpstreamProtocol = {
   probe: { entry: { paths: ['config.json'], pattern: /"dl"\s{0,9}:\s{0,9}"/, isRequired: () => true } },
   listing: {
     ask: (name) => (NAME.test(name) ? { path: indexPath(name) } : undefined),
-    parse: parseIndex,
-    packageOf: (path) => {
-      const [id = '', file = '', more] = path.split('/')
-      const name = file.slice(0, id.length)
-      const isCrate = more === undefined && idOf(name) === id && /^-.+\.crate$/.test(file.slice(id.length))
-      return isCrate && NAME.test(name.toLowerCase()) ? name.toLowerCase() : undefined
-    },
+    parse: (name, document, source) => parseIndex(name, document, source),
+    packageOf,
   },
+  locateElsewhere: afterMove,
 }
 
-/** Skips lines that do not describe a version of this crate, as cargo does. Throws `upstream`. */
+function packageOf(path: string): string | undefined {
+  const [id = '', file = '', more] = path.split('/')
+  const name = file.slice(0, id.length)
+  const isCrate = more === undefined && idOf(name) === id && /^-.+\.crate$/.test(file.slice(id.length))
+  return isCrate && NAME.test(name.toLowerCase()) ? name.toLowerCase() : undefined
+}
+
+/** A registry that moves its crates changes only its config.json, so the addresses in the listings of unchanged crates go out of date. */
+async function* afterMove(path: string, locator: FileLocator): AsyncGenerator<LocatedFile, void, undefined> {
+  const name = packageOf(path)
+  const index = name && (await locator.get(new URL(indexPath(name), locator.base).href, undefined, INDEX_BYTES))
+  const url = index && (await parseIndex(name, index.body, locator, 0)).urls?.get(path)
+  if (url && url !== (await locator.listedUrls?.())?.[path]) yield { url }
+}
+
+/** As cargo does, skips lines that describe no version of this crate, and takes the last line of a version. Throws `upstream`. */
 export async function parseIndex(
   name: string,
   document: Uint8Array,
-  upstreamAsked: DocumentSource,
+  upstreamAsked: ConfigSource,
+  configSeconds = CONFIG_SECONDS,
 ): Promise<UpstreamListing> {
   const lines = new TextDecoder()
     .decode(document)
@@ -56,11 +75,11 @@ export async function parseIndex(
   for (const line of lines) {
     if (pace.isDue) await pace.rest()
     const entry = readEntry(name, line.trim())
-    if (entry && !entries.has(entry.version)) entries.set(entry.version, entry)
+    if (entry) entries.set(entry.version, entry)
   }
   if (lines.length > 0 && entries.size === 0)
     throw new RegistryError('upstream', `The upstream's answer is not about ${name}`)
-  const locate = await downloadUrls(upstreamAsked)
+  const locate = await downloadUrls(upstreamAsked, configSeconds)
   const versions = [...entries.values()].map(({ offer }) => offer)
   const urls = [...entries.values()].map(({ path, ...entry }): [string, string] => [path, locate(entry)])
   const times = versions.map(({ publishedAt }) => publishedAt).filter((time) => time !== '')
@@ -73,6 +92,8 @@ export async function parseIndex(
     urls: new Map(urls),
   }
 }
+
+type ConfigSource = Pick<DocumentSource, 'base' | 'read'>
 
 interface Crate {
   name: string
@@ -105,9 +126,9 @@ function readEntry(expected: string, line: string): Entry | undefined {
  * The download URLs: the `dl` template from the upstream's config.json, with the markers that the Cargo book lists. A template without
  * markers is a prefix.
  */
-async function downloadUrls(upstreamAsked: DocumentSource): Promise<(crate: Crate) => string> {
+async function downloadUrls(upstreamAsked: ConfigSource, maxAgeSeconds: number): Promise<(crate: Crate) => string> {
   const base = new URL(upstreamAsked.base)
-  const found = await upstreamAsked.read('config.json', CONFIG_SECONDS)
+  const found = await upstreamAsked.read('config.json', maxAgeSeconds)
   const config = found && parseJson(found, "The upstream's config.json")
   if (!isObject(config) || typeof config.dl !== 'string' || !linkFrom(base, config.dl.replace(MARKER, 'x')))
     throw new RegistryError('upstream', `The upstream ${base.host} does not say where its crates are`)

@@ -67,7 +67,7 @@ describe('cargo through a remote repository', () => {
   it('shows the reason when publishing is refused', only, async () => {
     const project = await crate('primary', 'public', [], adminOf(fleet))
     const said = await fails(CARGO, ['publish', '--no-verify', '--allow-dirty'], project)
-    assert.match(said, /does not support API commands/)
+    assert.match(said, /remote repository|mirror/)
   })
 
   it('sees versions that the upstream yanked, and still builds with its lock file', only, async () => {

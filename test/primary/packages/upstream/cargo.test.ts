@@ -55,6 +55,13 @@ describe('crates from an upstream', () => {
     )
   })
 
+  it('a virtual repository serves a crate whose index nobody has asked for', async () => {
+    publish([one])
+    await fleet.repository('all', 'cargo', { type: 'virtual', members: ['remote'] })
+    const reply = await get(`/api/v1/crates/${one.name}/${one.vers}/download`, { key: 'all', side: 'node' })
+    assert.deepEqual(Buffer.from(await reply.arrayBuffer()), crateOf(one))
+  })
+
   function configure(dl: unknown): void {
     upstream.answer('/config.json', bytes(Buffer.from(JSON.stringify({ dl, api: upstream.url }))))
   }
@@ -70,6 +77,7 @@ describe('crates from an upstream', () => {
       assert.equal(await index({ side }), line(one) + line(two))
       assert.deepEqual(await (await get('/config.json', { side })).json(), {
         dl: `${ORIGIN}/repository/remote/api/v1/crates`,
+        api: `${ORIGIN}/repository/remote`,
       })
       for (const draft of [one, two])
         for (const path of [
