@@ -23,6 +23,9 @@ export interface Facts {
   attestations?: { path: string; predicateType: string }
 }
 
+/** The field of `dist` with the upstream's own name for the tarball, if other-paths.ts leads from that name to the tarball's path. */
+export const SPELLED = '_file'
+
 const MOST_FIELDS = 2000
 /** Every node applies an entry, and every packument and page of the package reads it. */
 export const ENTRY_BYTES = 256 * 1024
@@ -85,7 +88,9 @@ export function orderEntry(entry: JsonObject): string {
   const first = fields(short)
   // A dependency named "_id" can look like the end of the abbreviated form. Such a manifest is stored in another order, by which readers
   // recognise that they have to parse it.
-  const head = first.includes(endMark(id)) ? { name, dist, version } : { dist, name, version }
+  // The same goes for a tarball that the upstream spells otherwise.
+  const isParsed = first.includes(endMark(id)) || (isObject(dist) && SPELLED in dist)
+  const head = isParsed ? { name, dist, version } : { dist, name, version }
   return `{${[fields(head), first, fields({ _id: id }), fields(rest)].filter((text) => text !== '').join(',')}}`
 }
 
@@ -158,9 +163,11 @@ function endMark(id: string): string {
  */
 function complete(meta: string, base: string): JsonObject {
   const entry = readEntry(meta)
-  const dist = isObject(entry.dist) ? entry.dist : {}
+  const { [SPELLED]: file, ...dist } = isObject(entry.dist) ? entry.dist : {}
   const { attestations } = dist
-  const completed: JsonObject = { ...dist, tarball: `${base}/${String(dist.tarball)}` }
+  const path = String(dist.tarball)
+  const shown = typeof file === 'string' ? path.slice(0, path.lastIndexOf('/') + 1) + file : path
+  const completed: JsonObject = { ...dist, tarball: `${base}/${shown}` }
   if (isObject(attestations)) completed.attestations = { ...attestations, url: `${base}/${String(attestations.url)}` }
   return { ...entry, dist: completed }
 }

@@ -3,6 +3,18 @@ import type { PromisedHashes } from '../../protocol/contract/records/files.js'
 import type { JsonObject } from '../text/json.js'
 import { text } from './notes.js'
 
+/**
+ * The hashes that a download must have. Clients check only the strongest algorithm, and accept any of its hashes, so a registry can have
+ * an outdated `shasum` without anybody noticing.
+ */
+export function checkedByClients(dist: JsonObject): PromisedHashes | undefined {
+  const { sha512, sha256, sha1 } = promisedBy({ integrity: dist.integrity }) ?? {}
+  const strongest = sha512 ? { sha512 } : sha256 ? { sha256 } : sha1 && { sha1 }
+  const [algorithm] = Object.keys(strongest || {})
+  const isOnly = text(dist.integrity).split(`${algorithm}-`).length === 2
+  return strongest && isOnly ? strongest : promisedBy({ shasum: dist.shasum })
+}
+
 /** Parses `integrity` (Subresource Integrity; of several hashes of one algorithm, the last one is used) and the older `shasum`. */
 export function promisedBy({ integrity, shasum }: JsonObject): PromisedHashes | undefined {
   const promised: PromisedHashes = {}

@@ -4,7 +4,7 @@ import type { Repository } from '../../protocol/format/repository.js'
 import { readPackageLock } from './lock/package-lock.js'
 import { readPnpmLock } from './lock/pnpm-lock.js'
 import { readYarnLock } from './lock/yarn-lock.js'
-import { tarballPath } from './name.js'
+import { recordedVersion, tarballPath } from './name.js'
 
 export const lock: LockSupport = {
   names: 'package-lock.json, npm-shrinkwrap.json, pnpm-lock.yaml, yarn.lock',
@@ -18,8 +18,9 @@ export const lock: LockSupport = {
 
 async function find(
   repository: Repository,
-  { package: name, version, files }: LockedVersion,
+  { package: name, version: written, files }: LockedVersion,
 ): Promise<NeededFile[] | undefined> {
+  const version = recordedVersion(written) ?? written
   if (!(await repository.version(name, version))) return undefined
   const path = tarballPath(name, version)
   return [{ name: path, path, sums: files[0]?.sums ?? [] }]

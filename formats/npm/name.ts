@@ -62,6 +62,16 @@ export function checkVersion(version: unknown): asserts version is string {
   if (canonical !== version) throw invalid(`${JSON.stringify(version)} must be written ${canonical}`)
 }
 
+/**
+ * The spelling of a version in records. Old packages and other registries have versions such as 'v1.0.0' and '1.0.0beta', which clients take
+ * for 1.0.0 and 1.0.0-beta. Build metadata is kept. undefined: the text is no version.
+ */
+export function recordedVersion(text: string): string | undefined {
+  const parsed = semver.parse(text, { loose: true })
+  const version = parsed && (parsed.build.length === 0 ? parsed.version : `${parsed.version}+${parsed.build.join('.')}`)
+  return version && semver.valid(version) ? version : undefined
+}
+
 /** Throws `invalid`. A tag that looks like a version range would make installs ambiguous. */
 export function checkTag(tag: string): void {
   if (tag === 'latest') return

@@ -1,6 +1,6 @@
 /**
  * Notes on a package as a whole: the parts of a packument that belong to no version. All other top-level fields come from the version
- * tagged `latest`.
+ * tagged `latest`, or from the upstream.
  */
 
 import type { Package } from '../../protocol/contract/records/packages.js'
@@ -20,6 +20,8 @@ export interface PackageNotes {
   keywords: string[]
   readme: string
   readmeFilename: string
+  /** The top-level fields of an upstream's packument, as it sent them. */
+  ofUpstream?: JsonObject
 }
 
 const MAX_README = 64 * 1024
@@ -29,7 +31,7 @@ const MAX_MAINTAINERS = 200
 
 export function readNotes(entry: Pick<Package, 'meta'> | undefined): PackageNotes {
   const kept = entry === undefined || entry.meta === '' ? {} : parseJson(entry.meta, 'A stored entry')
-  const { maintainers, users, description, keywords, readme, readmeFilename } = isObject(kept) ? kept : {}
+  const { maintainers, users, description, keywords, readme, readmeFilename, ofUpstream } = isObject(kept) ? kept : {}
   return {
     maintainers: people(maintainers),
     users: texts(users),
@@ -37,6 +39,7 @@ export function readNotes(entry: Pick<Package, 'meta'> | undefined): PackageNote
     keywords: texts(keywords),
     readme: text(readme),
     readmeFilename: text(readmeFilename),
+    ...(isObject(ofUpstream) && { ofUpstream }),
   }
 }
 

@@ -14,6 +14,9 @@ import { visibleTags } from './tags.js'
 
 export type Form = 'full' | 'short' | 'write'
 
+/** A version that its upstream does not date has no time, since clients would take the first sighting for a fresh release. */
+type VersionTimes = Map<string, string | undefined>
+
 export const SHORT_TYPE = 'application/vnd.npm.install-v1+json'
 /** The number of manifests joined before other requests get their turn. */
 const TURN = 200
@@ -49,7 +52,7 @@ async function* parts(
   rest: AsyncIterator<VersionRecord>,
 ): AsyncGenerator<string, void, undefined> {
   const render = FORMS[form](base)
-  const times = new Map<string, string>()
+  const times: VersionTimes = new Map()
   const { name } = entry
   yield form === 'short'
     ? `{"name":${quote(name)},"versions":{`
@@ -58,7 +61,7 @@ async function* parts(
   try {
     for (let version: VersionRecord | undefined = first; version; version = await nextVersion(rest)) {
       part += `${times.size === 0 ? '' : ','}${quote(version.version)}:${render(version)}`
-      times.set(version.version, version.publishedAt)
+      times.set(version.version, version.seenAt ? undefined : version.publishedAt)
       if (times.size % TURN > 0 && part.length < PART) continue
       yield part
       part = ''
@@ -75,11 +78,12 @@ async function renderTail(
   repository: Repository,
   entry: Package,
   form: Form,
-  times: Map<string, string>,
+  times: VersionTimes,
   base: string,
 ): Promise<string> {
   const tags = visibleTags(await repository.tags(entry.name), times)
-  const time = { created: entry.created, modified: entry.modified, ...Object.fromEntries(times) }
+  const isDated = [...times.values()].some(Boolean)
+  const time = isDated ? { created: entry.created, modified: entry.modified, ...Object.fromEntries(times) } : undefined
   const document =
     form === 'short'
       ? { modified: entry.modified, 'dist-tags': tags, time }
@@ -99,9 +103,10 @@ async function packageFields(
   latest: string | undefined,
   base: string,
 ): Promise<object> {
-  const { maintainers, users, readme, readmeFilename } = readNotes(entry)
+  const { maintainers, users, readme, readmeFilename, ofUpstream } = readNotes(entry)
   const likes = users.length === 0 ? {} : { users: Object.fromEntries(users.map((user) => [user, true])) }
   if (form === 'write') return { maintainers, ...likes }
+  if (ofUpstream) return { ...ofUpstream, ...(readme !== '' && { readme }) }
   const newest = latest === undefined ? undefined : await repository.version(entry.name, latest)
   const shown = newest ? readEntry(entriesAt(base).full(newest.meta)) : {}
   const copied = COPIED.filter((field) => Object.hasOwn(shown, field)).map((field) => [field, shown[field]])

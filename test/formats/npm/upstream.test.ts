@@ -34,7 +34,7 @@ describe('the packument of an upstream', () => {
     const listing = new Listing('left', encodeListing(listed))
     const version = listing.versions.get('1.0.0')
     assert.deepEqual(version?.files, [
-      { path: 'left/-/left-1.0.0.tgz', offered: true, promised: { sha512: SHA512.toString('hex'), sha1: SHA1 } },
+      { path: 'left/-/left-1.0.0.tgz', offered: true, promised: { sha512: SHA512.toString('hex') } },
     ])
     assert.match(version?.meta ?? '', /^\{"dist":\{"tarball":"left\/-\/left-1\.0\.0\.tgz"/)
     assert.deepEqual(listing.tags, { latest: '1.0.0' })
@@ -64,9 +64,21 @@ describe('the packument of an upstream', () => {
     }
   })
 
+  it('records a version in its standard spelling, which rules and paths go by', () => {
+    const document = packument({ '1.0.0beta': entry('1.0.0beta') }, { 'dist-tags': { latest: '1.0.0beta' } })
+    const {
+      versions: [{ version, files, meta } = assert.fail()],
+      tags,
+    } = parsePackument('left', document)
+    assert.deepEqual([version, tags.latest, files[0]?.path], ['1.0.0-beta', '1.0.0-beta', 'left/-/left-1.0.0-beta.tgz'])
+    assert.deepEqual(JSON.parse(entriesAt('http://here').short(meta, 'left@1.0.0-beta')).dist, {
+      tarball: 'http://here/left/-/left-1.0.0beta.tgz',
+    })
+  })
+
   const leftOut: [string, Record<string, unknown>][] = [
     ['that is no version', { 'not-a-version': entry('not-a-version') }],
-    ['in another spelling', { 'v1.0.0': entry('v1.0.0') }],
+    ['that repeats one in another spelling', { 'v3.0.0': entry('v3.0.0') }],
     ['of another name', { '1.0.0': { ...entry('1.0.0'), name: 'right' } }],
     ['that contradicts its key', { '1.0.0': entry('2.0.0') }],
     ['without a tarball', { '1.0.0': { name: 'left', version: '1.0.0' } }],

@@ -71,6 +71,12 @@ describe('npm packages from an upstream', () => {
     upstream.answer(`/${name.replace('/', '%2f')}`, answer(document(upstream.url, name, versions)))
   }
 
+  it('one version of a package that nobody has asked for is described, as Corepack asks for it', async () => {
+    publish('@scope/left', ['1.0.0', '1.1.0'])
+    const { dist } = (await (await get('@scope/left/1.0.0', { side: 'node' })).json()) as Packument['versions'][string]
+    assert.equal((await fleet.client('node')(dist.tarball)).status, 200)
+  })
+
   it('primary and node serve both forms of the packument with their own URLs, and the upstream’s tarball', async () => {
     publish('@scope/left', ['1.0.0', '1.1.0'])
     for (const side of ['node', 'primary'] as const)
