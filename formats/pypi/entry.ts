@@ -21,6 +21,8 @@ export interface FileNote {
   size?: number
   /** The reason why an upstream yanked this file alone. */
   yanked?: string
+  /** An upstream's hashes of algorithms that only clients check. */
+  unchecked?: Record<string, string>
 }
 
 export interface PythonEntry {
@@ -36,14 +38,16 @@ export interface PythonEntry {
 /** A distribution as the index lists it. */
 export interface ListedDistribution extends FileNote {
   uploaded: string
+  /** The upstream does not date the file, and `uploaded` is only when Cairn saw it first. */
+  isUndated?: true
   file: string
   path: string
   /** All known hashes. */
   hashes: PromisedHashes
   isWheel: boolean
   /**
-   * SHA-256 of the core metadata file next to the distribution, or true when an upstream does not tell it. Only wheels have one: the
-   * metadata of a source archive may differ from that of the wheel built from it (PEP 643).
+   * SHA-256 of the core metadata file next to the distribution, or true when an upstream does not tell it. Of files that are
+   * published here, only wheels have one: the metadata of a source archive may differ from that of the wheel built from it (PEP 643).
    */
   metadata: string | true | undefined
   hasProvenance: boolean
@@ -67,7 +71,7 @@ export function writeEntry(entry: PythonEntry): string {
 }
 
 /** The distributions of a version, in order of upload. */
-export function listDistributions({ files, meta, publishedAt }: VersionRecord): ListedDistribution[] {
+export function listDistributions({ files, meta, publishedAt, seenAt }: VersionRecord): ListedDistribution[] {
   const entry = readEntry(meta)
   const byPath = new Map(files.map((file) => [file.path, file]))
   return [...byPath.values()]
@@ -76,12 +80,14 @@ export function listDistributions({ files, meta, publishedAt }: VersionRecord): 
       const { path } = one
       const file = path.slice(path.lastIndexOf('/') + 1)
       const isWheel = file.endsWith('.whl')
-      const beside = isWheel ? byPath.get(metadataPath(path)) : undefined
+      const note = own(entry.files, file)
+      const beside = isWheel || 'offered' in one ? byPath.get(metadataPath(path)) : undefined
       return {
         uploaded: ('offered' in one && one.publishedAt) || publishedAt,
         ...('size' in one ? { size: one.size } : {}),
         ...(entry.yanked === undefined ? {} : { yanked: entry.yanked }),
-        ...own(entry.files, file),
+        ...note,
+        ...(seenAt && !note?.uploaded ? { isUndated: true as const } : {}),
         file,
         path,
         hashes: hashesOf(one),
@@ -102,13 +108,14 @@ function hashesOf(file: PackageFile): PromisedHashes {
   return 'offered' in file ? (file.promised ?? {}) : { sha256: file.digest, ...file.hashes }
 }
 
-function readNote({ uploaded, requiresPython, blake2, size, yanked }: Record<string, unknown>): FileNote {
+function readNote({ uploaded, requiresPython, blake2, size, yanked, unchecked }: Record<string, unknown>): FileNote {
   return {
     ...(typeof uploaded === 'string' ? { uploaded } : {}),
     ...(typeof requiresPython === 'string' ? { requiresPython } : {}),
     ...(typeof blake2 === 'string' ? { blake2 } : {}),
     ...(typeof size === 'number' ? { size } : {}),
     ...(typeof yanked === 'string' ? { yanked } : {}),
+    ...(isObject(unchecked) ? { unchecked: unchecked as Record<string, string> } : {}),
   }
 }
 

@@ -56,7 +56,7 @@ class Release {
     this.#version = version
   }
 
-  add({ path, kind }: OfferedFile, link: PageLink, urls: Map<string, string>): void {
+  add({ path }: OfferedFile, link: PageLink, urls: Map<string, string>): void {
     const offer = (at: string, url: string, promised: PromisedHashes): void => {
       urls.set(at, url)
       const file: UpstreamFile = {
@@ -68,7 +68,7 @@ class Release {
     }
     this.#links.push(link)
     offer(path, link.url.href, link.promised)
-    if (kind === 'bdist_wheel' && link.metadata !== undefined)
+    if (link.metadata !== undefined)
       offer(metadataPath(path), metadataUrl(link.url), link.metadata === true ? {} : { sha256: link.metadata })
     if (link.provenance) offer(provenancePath(path), link.provenance.href, {})
   }
@@ -77,7 +77,10 @@ class Release {
     const [publishedAt = ''] = this.#links.map(({ uploaded }) => uploaded ?? '').sort()
     const [first] = this.#links
     const isYanked = this.#links.every(({ yanked }) => yanked !== undefined)
-    const files = this.#links.map((link): [string, FileNote] => [link.file, noteOf(link, isYanked)])
+    const files = this.#links.map((link): [string, FileNote] => [
+      link.file,
+      noteOf(link, isYanked ? first?.yanked : undefined),
+    ])
     return {
       version: this.#version,
       publishedAt,
@@ -94,12 +97,17 @@ function withoutDate({ publishedAt: _, ...file }: UpstreamFile): UpstreamFile {
   return file
 }
 
-function noteOf({ uploaded, requiresPython, size, yanked }: PageLink, isVersionYanked: boolean): FileNote {
+/** `ofVersion`: the reason why the whole version is yanked. */
+function noteOf(
+  { uploaded, requiresPython, size, yanked, unchecked }: PageLink,
+  ofVersion: string | undefined,
+): FileNote {
   return {
     ...(uploaded === undefined ? {} : { uploaded }),
     ...(requiresPython === undefined ? {} : { requiresPython }),
     ...(size === undefined ? {} : { size }),
-    ...(yanked === undefined || isVersionYanked ? {} : { yanked }),
+    ...(yanked === undefined || yanked === ofVersion ? {} : { yanked }),
+    ...(unchecked && { unchecked }),
   }
 }
 

@@ -79,12 +79,12 @@ function jsonFile(file: ListedDistribution, base: string) {
   return {
     filename: file.file,
     url: `${base}/${encodePath(path)}`,
-    hashes,
+    hashes: { ...hashes, ...file.unchecked },
     ...(requiresPython === undefined ? {} : { 'requires-python': requiresPython }),
     'core-metadata': core,
     'data-dist-info-metadata': core,
     ...(size === undefined ? {} : { size }),
-    'upload-time': file.uploaded,
+    ...(file.isUndated ? {} : { 'upload-time': file.uploaded }),
     yanked: yanked === undefined ? false : yanked || true,
     provenance: hasProvenance ? provenanceUrl(base, file) : null,
   }
@@ -120,9 +120,10 @@ function htmlFile(file: ListedDistribution, base: string): string {
 }
 
 /** The URL of a file can carry one hash. */
-function fragment({ hashes }: ListedDistribution): string {
+function fragment({ hashes, unchecked = {} }: ListedDistribution): string {
   const name = PREFERRED_FIRST.find((each) => hashes[each] !== undefined)
-  return name === undefined ? '' : `#${name}=${hashes[name]}`
+  const hash = name === undefined ? Object.entries(unchecked)[0] : [name, hashes[name]]
+  return hash ? `#${hash.join('=')}` : ''
 }
 
 const PREFERRED_FIRST = ['sha256', 'sha512', 'sha1', 'md5'] as const

@@ -18,6 +18,8 @@ export interface PageLink {
   /** Without the fragment. */
   url: URL
   promised: PromisedHashes
+  /** Hashes of algorithms that only clients check, if the page has no others. */
+  unchecked: Record<string, string> | undefined
   /** In bytes. */
   size: number | undefined
   /** ISO 8601. */
@@ -47,7 +49,12 @@ export function parsePage(name: string, document: Uint8Array, address: URL): Pag
 
 function readJson(name: string, text: string, address: URL): Page {
   const page = parseJson(text, "The upstream's page")
-  if (!isObject(page) || typeof page.name !== 'string' || normalName(page.name) !== name || !Array.isArray(page.files))
+  // Installers read only the files, whose own names tell their project.
+  if (
+    !isObject(page) ||
+    !Array.isArray(page.files) ||
+    normalName(String(page.name ?? (page.files[0] && name))) !== name
+  )
     throw new RegistryError('upstream', `The upstream's page is not about ${name}`)
   if (isObject(page.meta)) checkApi(page.meta['api-version'])
   checkCount(page.files)
@@ -64,7 +71,7 @@ function jsonLink(entry: JsonObject, address: URL): PageLink | undefined {
   return {
     file: entry.filename,
     url,
-    promised: promisedBy(entry.hashes),
+    ...hashesOf(entry.hashes),
     size: Number.isSafeInteger(entry.size) && Number(entry.size) >= 0 ? Number(entry.size) : undefined,
     uploaded: plausibleTime(entry['upload-time']),
     requiresPython: specifier(entry['requires-python']),
@@ -119,7 +126,7 @@ function htmlLink({ attributes }: HtmlTag, base: URL): [PageLink] | undefined {
     {
       file,
       url,
-      promised: promisedBy(hashesIn(href?.slice(href.indexOf('#') + 1))),
+      ...hashesOf(hashesIn(href?.slice(href.indexOf('#') + 1))),
       size: undefined,
       uploaded: plausibleTime(attributes.get('data-upload-time')),
       requiresPython: specifier(attributes.get('data-requires-python')),
@@ -141,6 +148,16 @@ function checkApi(version: unknown): void {
 }
 
 const HEX_LENGTH = { sha256: 64, sha512: 128, sha1: 40, md5: 32 }
+
+const OTHER_ALGORITHM = /^(?:sha224|sha384|sha3_\d{3}|blake2[bs])$/
+
+function hashesOf(hashes: unknown): Pick<PageLink, 'promised' | 'unchecked'> {
+  const promised = promisedBy(hashes)
+  const others = Object.entries(isObject(hashes) && Object.keys(promised).length === 0 ? hashes : {})
+    .map(([name, hex]) => [name, String(hex)] as const)
+    .filter(([name, hex]) => OTHER_ALGORITHM.test(name) && /^[0-9a-f]{32,128}$/.test(hex))
+  return { promised, unchecked: others.length === 0 ? undefined : Object.fromEntries(others) }
+}
 
 function promisedBy(hashes: unknown): PromisedHashes {
   const promised: PromisedHashes = {}

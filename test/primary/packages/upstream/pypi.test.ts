@@ -117,7 +117,7 @@ describe('Python projects from an upstream', () => {
     )
   })
 
-  it('an HTML page with files at another host is understood, and its versions get the time when they were first seen', async () => {
+  it('an HTML page with files at another host is understood, and no time of upload is made up', async () => {
     const other = await scriptedUpstream()
     fleet.credentials.set('scope-of-remote', 'Basic secret')
     const file = wheel(left)
@@ -125,7 +125,7 @@ describe('Python projects from an upstream', () => {
     upstream.answer(PAGE, bytes(Buffer.from(`<html>${link}</html>`), { 'content-type': 'text/html' }))
     other.answer(`/x/${file.file}`, bytes(file.bytes))
     const [found] = (await page()).files
-    assert.match(String(found?.['upload-time']), /^2026-01-01T/)
+    assert.equal(found?.['upload-time'], undefined)
     assert.deepEqual(
       [found?.hashes, found?.yanked, found?.size, found?.['core-metadata']],
       [{}, '<bad>', undefined, false],
@@ -134,6 +134,19 @@ describe('Python projects from an upstream', () => {
     assert.equal(upstream.asked[0]?.headers.authorization, 'Basic secret')
     assert.equal(other.asked[0]?.headers.authorization, undefined)
     await other.close()
+  })
+
+  it('an index below another path than /simple/, in a bucket that refuses what it lacks, is read', async () => {
+    const bucket = await scriptedUpstream(status(403))
+    const file = wheel({ name: 'torchy', version: '2.0.1+cu117' })
+    const path = `/whl/cu117/${encodeURIComponent(file.file)}`
+    bucket.answer('/whl/cu130/torchy/', bytes(Buffer.from(`<a href="${path}#sha256=${sha256(file.bytes)}">x</a>`)))
+    bucket.answer(path, bytes(file.bytes))
+    await fleet.repository('bucket', 'pypi', { type: 'remote', upstream: `${bucket.url}whl/cu130` })
+    const [found] = (await page({ key: 'bucket' }, 'torchy')).files
+    assert.deepEqual((await body(found?.url ?? '', 'node')).bytes, file.bytes)
+    assert.equal((await get('simple/absent/', { key: 'bucket' })).status, 404)
+    await bucket.close()
   })
 
   it('relative links are resolved at the address that a page moved to', async () => {
