@@ -200,6 +200,20 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
     }
   })
 
+  it("a forge's branch in a lock file moves to the registry, too, and is installed from its archive when sources are preferred", async () => {
+    for (const client of [OLD, NEW]) {
+      const at = await project({ require: { 'far/tool': 'dev-main' } }, 'far')
+      const packages = [upstream.entry('far/tool', 'dev-main', '3')]
+      await writeFile(join(at.cwd, 'composer.lock'), JSON.stringify({ packages, 'packages-dev': [] }))
+      await succeeds(client, ['update', 'mirrors', '--no-install'], at)
+      assert.ok(!(await textOf(at, 'composer.lock')).includes(upstream.forge.url))
+      // Without a cache, Composer would clone only after it has chosen between source and archive.
+      const variables = { ...at.variables, COMPOSER_CACHE_DIR: join(at.home, 'cache') }
+      await succeeds(client, ['install', '--prefer-source'], { ...at, variables })
+      assert.equal(await textOf(at, 'vendor/far/tool/code.txt'), 'commit 3')
+    }
+  })
+
   it('Composer installs the newest build of a branch from an exported folder', async () => {
     const options = { folder: fleet.dir, environment: { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: token } }
     const { code, err } = await cairn(['export', 'exported', 'own'], options)
