@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { offersIn } from '../../../formats/composer/composer-metadata.reader.js'
+import { inventory } from '../../../formats/composer/inventory.js'
+import { gitAddress } from '../../../formats/composer/upstream-addresses.js'
 import { composer } from '../../../formats/composer.js'
 import { approve, reject } from '../../../primary/packages/admission/decisions.js'
 import type { Digest } from '../../../protocol/contract/records/files.js'
@@ -619,4 +621,46 @@ it("the packages in Composer's installed.json are found under their recorded ver
       found.push(one)
     assert.deepEqual(found, [{ package: 'far/lib', version: '1.2.0', licences: ['MIT'] }])
   }
+})
+
+it('an import lists a Satis that names its packages only by patterns', async () => {
+  const url = new URL('https://satis.example/')
+  const documents: Record<string, object> = {
+    'packages.json': {
+      'metadata-url': '/p2/%package%.json',
+      'available-package-patterns': ['far/*'],
+      includes: { 'all.json': {} },
+    },
+    'all.json': {
+      packages: { 'Far/Lib': { '1.0.0': { version: '1.0.0', dist: { type: 'zip', url: `${url}lib.zip` } } } },
+    },
+  }
+  const document = async (path: string | URL) => ({
+    url,
+    headers: new Map(),
+    body: Buffer.from(JSON.stringify(documents[String(path)])),
+  })
+  const found: unknown[] = []
+  for await (const { path, location } of inventory.files({
+    url,
+    options: {},
+    isNamed: true,
+    requests: 1,
+    document,
+    stream: () => assert.fail(),
+  }))
+    found.push([path, location])
+  assert.deepEqual(found, [['far/lib/1.0.0/far-lib-1.0.0.zip', `${url}lib.zip`]])
+})
+
+it("a source is fetched by HTTPS from the host that it names, and never from Cairn's own disk", () => {
+  const addressOf = (url: string) =>
+    gitAddress({ source: { type: 'git', url, reference: 'v1' } }, 'https://satis.example/')
+  for (const url of [
+    'git@forge.example:a/b.git',
+    'ssh://git@forge.example:2222/a/b.git',
+    'git://forge.example/a/b.git/',
+  ])
+    assert.equal(addressOf(url), 'git+https://forge.example/a/b.git#v1')
+  for (const url of ['/srv/a', 'file:///srv/a', 'http://forge.example/a']) assert.equal(addressOf(url), undefined)
 })
