@@ -93,14 +93,18 @@ export function eachPackage(
 
 /** Lets the parsers of remote repositories read a document of the registry. They ask for the same side documents again and again. */
 export function documentSources(registry: OtherRegistry): (document: OtherDocument) => DocumentSource {
-  const beside = new Map<string, Promise<OtherDocument | undefined>>()
+  const beside = new Map<string, Promise<Uint8Array | undefined>>()
   return ({ url, headers }) => ({
     base: registry.url.href,
     url: url.href,
     headers,
-    read: async (path) => {
-      if (!beside.has(path)) beside.set(path, registry.document(path))
-      return (await beside.get(path))?.body
+    read: async (path, _, summarize = async (body) => body) => {
+      if (!beside.has(path))
+        beside.set(
+          path,
+          registry.document(path).then((found) => found && summarize(found.body)),
+        )
+      return beside.get(path)
     },
     async *rest() {},
     part: async (address) => (await requireDocument(registry, new URL(address, url))).body,

@@ -47,6 +47,8 @@ const LAST_LISTED = 4
 const OLD_MS = 90 * DAY_MS
 /** The files of one version are requested within this time, and share a document that dates them. */
 const BESIDE_SECONDS = 5
+/** A longer document dates nothing. That of a Terraform module has the READMEs of all its submodules. */
+const BESIDE_BYTES = 1024 * 1024
 
 export class DateLookups {
   readonly #parts: DateLookupsParts
@@ -141,8 +143,9 @@ export class DateLookups {
     const beside = requests.formatOf(repository).upstream?.dateBeside?.(path)
     if (!beside) return {}
     const url = fileUrl(requests.baseOf(repository), beside.path)
-    const document = await sideDocuments.sourceOf(repository, name).read(url.href, BESIDE_SECONDS)
-    const date = document && (await blamingUpstream(url, () => beside.read(document)))
+    const unlessLong = async (whole: Uint8Array) => (whole.length > BESIDE_BYTES ? new Uint8Array() : whole)
+    const document = await sideDocuments.sourceOf(repository, name).read(url.href, BESIDE_SECONDS, unlessLong)
+    const date = document?.length ? await blamingUpstream(url, () => beside.read(document)) : undefined
     if (date === undefined) return {}
     return beside.isDeclared ? { declaredAt: date } : { upstreamAt: date }
   }

@@ -214,7 +214,7 @@ describe('Terraform repositories', () => {
       const published_at = new Date(fleet.nowMs - ageDays * 86_400_000).toISOString()
       upstream.registry.answer(
         `/v1/modules/${name}/1.0.0`,
-        jsonAnswer({ description: 'x'.repeat(100_000), published_at }),
+        jsonAnswer({ description: 'x'.repeat(400_000), published_at }),
       )
       for (const path of [`v1/modules/${name}/versions`, `v1/modules/${name}/1.0.0/download`, `${name}/1.0.0.tar.gz`])
         assert.equal((await get(`dated/${path}`)).status, wanted, path)
