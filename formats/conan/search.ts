@@ -4,6 +4,7 @@
  * across names are passed to upstreams.
  */
 
+import { membersOf } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
 import type { HttpRequest } from '../../protocol/http/request.js'
@@ -15,7 +16,7 @@ import { namesIn } from '../search/names.js'
 import { packagesWithin } from '../search/packages.js'
 import { literalStart, matcherFor, widened } from './pattern.js'
 import { folderOf, parseRecipe, type Reference, textOf } from './reference.js'
-import { namesLike, parseResults } from './upstream.js'
+import { namesLike, othersIn, parseResults } from './upstream.js'
 import { compareVersions } from './version-order.js'
 
 const MAX_PATTERN = 500
@@ -87,9 +88,32 @@ async function versionsWithin(
   recipes: string[],
 ): Promise<Reference[]> {
   const asked = owner === undefined ? name : `${name}/${owner}`
-  const others = recipes.filter((recipe) => recipe !== asked && lowerNameOf(recipe) === name.toLowerCase())
+  const isOther = (recipe: string) => recipe !== asked && lowerNameOf(recipe) === name.toLowerCase()
+  const others = recipes.filter(isOther)
   const isAsked = recipes.includes(asked) || !(await isOnlyLocal(call, name, others))
-  return [...(isAsked ? await referencesTo(call, asked) : []), ...(await versionsOf(call, others))]
+  const found = [...(isAsked ? await referencesTo(call, asked) : []), ...(await versionsOf(call, others))]
+  const offered = isAsked && owner === undefined ? await offeredAlike(call, name).catch(ignoreFailure) : []
+  for (const recipe of new Set(offered))
+    if (isOther(recipe) && !others.includes(recipe))
+      found.push(...(await referencesTo(call, recipe).catch(ignoreFailure)))
+  return found
+}
+
+/** The upstreams' packages that may have the name with a user, or in another case. Without a version of the name itself, there is no listing to tell. */
+async function offeredAlike({ repository }: RouteCall<unknown>, name: string): Promise<string[]> {
+  const known = await repository.package(name)
+  if (known) return othersIn(known.meta)
+  const found: string[] = []
+  for (const member of membersOf(repository))
+    if (member.record.type === 'remote')
+      for await (const { version } of member.versions(namesLike(name.toLowerCase()))) found.push(version)
+  return found
+}
+
+/** The client resolves a range with the same search, and has no use for the references of other users then. */
+function ignoreFailure(error: unknown): never[] {
+  if (!(error instanceof RegistryError)) throw error
+  return []
 }
 
 /**

@@ -11,7 +11,7 @@ import { isoTime, plausibleTime } from '../text/time.js'
 import { EMPTY_ENTRY, writeTime } from './entry.js'
 import { factsIn } from './facts.js'
 import { parsePath } from './path.js'
-import { folderOf, parseRecipe, parseReference, type Reference, textOf } from './reference.js'
+import { folderOf, parseRecipe, parseReference, type Reference, recipeOf, textOf } from './reference.js'
 import { compareVersions } from './version-order.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
@@ -29,6 +29,7 @@ export const upstream: UpstreamProtocol = {
   whereToFind: '“conan remote list” prints it',
   probe: { entry: { paths: ['search?q=zlib'], pattern: /"results"/ } },
   root: 'v2/conans',
+  login: '../users/authenticate',
   listing: {
     ask: (name) => {
       if (NAMES.test(name)) return { path: `search?q=${encodeURIComponent(name.slice(0, -1))}` }
@@ -64,8 +65,9 @@ export function namesLike(name: string): string {
   return `${name.charAt(0)}*/`
 }
 
+/** Beside the names, the listing has the packages of references with a user. */
 function parseNames(document: Uint8Array): UpstreamListing {
-  const names = new Set(parseResults(document).map(({ name }) => name))
+  const names = new Set(parseResults(document).flatMap((one) => [one.name, recipeOf(one).package]))
   return listingOf([...names].map((version) => ({ version, publishedAt: BEGINNING, files: [], meta: EMPTY_ENTRY })))
 }
 
@@ -81,14 +83,26 @@ async function parseSearch(
   document: Uint8Array,
   source: Pick<DocumentSource, 'read'>,
 ): Promise<UpstreamListing> {
-  const listed = parseResults(document).filter((one) => textOf(versions(one.version)) === textOf(one))
+  const results = parseResults(document)
+  const isListed = (one: Reference) => textOf(versions(one.version)) === textOf(one)
+  const listed = results.filter(isListed)
+  const others = new Set(results.filter((one) => !isListed(one)).map((one) => recipeOf(one).package))
   const sorted = [...new Set(listed.map(({ version }) => version))].sort((a, b) => compareVersions(a, b) ?? 0)
   const newest = new Set(sorted.slice(-NEWEST))
   const offer = async (version: string): Promise<OfferedVersion> => {
     const publishedAt = newest.has(version) ? await firstTime(versions(version), source) : BEGINNING
     return { version, publishedAt, files: [], meta: EMPTY_ENTRY }
   }
-  return listingOf(await Promise.all(sorted.map(offer)))
+  return {
+    ...listingOf(await Promise.all(sorted.map(offer))),
+    meta: others.size === 0 ? '' : JSON.stringify([...others].sort()),
+  }
+}
+
+/** The other packages that the search for a name's versions has found, such as those of other users. `meta`: that of the name's package. */
+export function othersIn(meta: string): string[] {
+  const others = meta === '' ? [] : parseJson(meta, 'A stored entry')
+  return Array.isArray(others) ? others.filter((one) => typeof one === 'string') : []
 }
 
 async function firstTime(reference: Reference, source: Pick<DocumentSource, 'read'>): Promise<string> {

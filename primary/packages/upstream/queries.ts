@@ -15,6 +15,7 @@ import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
 import { ANSWER_MS, readDocument } from './document.js'
+import { UpstreamLogins } from './logins.js'
 
 export interface UpstreamQueriesParts {
   formats: readonly Format[]
@@ -27,9 +28,11 @@ const MAX_ANSWER_BYTES = 32 * 1024 * 1024
 
 export class UpstreamQueries implements UpstreamGateway {
   readonly #parts: UpstreamQueriesParts
+  readonly #logins: UpstreamLogins
 
   constructor(parts: UpstreamQueriesParts) {
     this.#parts = parts
+    this.#logins = new UpstreamLogins(parts.client)
   }
 
   get recorded(): UpstreamGateway['recorded'] {
@@ -57,13 +60,13 @@ export class UpstreamQueries implements UpstreamGateway {
     { path, headers, body, repeatsPost }: UpstreamQuestion,
     signal: AbortSignal,
   ): Promise<UpstreamAnswer> {
-    const { client, credentials, formats } = this.#parts
-    const { upstream } = formats.find(({ name }) => name === repository.format) ?? {}
-    const url = new URL(path, folderOf(address, upstream?.entry))
+    const { credentials, formats } = this.#parts
+    const format = formats.find(({ name }) => name === repository.format)
+    const url = new URL(path, folderOf(address, format?.upstream?.entry))
     const scope = sourceScope(repository)
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)
-    const reply = await client.get(url, {
+    const options = {
       headers: { 'accept-encoding': 'gzip', ...headers },
       authorization,
       own,
@@ -72,7 +75,8 @@ export class UpstreamQueries implements UpstreamGateway {
       body,
       repeatsPost,
       signal,
-    })
+    }
+    const reply = await this.#logins.get(url, options, format)
     return {
       status: reply.status,
       headers: reply.headers,

@@ -17,6 +17,7 @@ import type { UpstreamClient, UpstreamReply } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
 import type { Documents } from './documents.js'
 import { UpstreamLockouts } from './lockout.js'
+import { UpstreamLogins } from './logins.js'
 import { REFUSALS, requireCredentialsAccepted } from './reply.js'
 import { ServedAddresses } from './served-addresses.js'
 import { UpstreamTokens } from './tokens.js'
@@ -58,6 +59,7 @@ export type UpstreamRequester = Pick<UpstreamRequests, 'baseOf' | 'formatOf' | '
 export class UpstreamRequests {
   readonly #parts: UpstreamRequestsParts
   readonly #tokens: UpstreamTokens
+  readonly #logins: UpstreamLogins
   readonly #served: ServedAddresses
   readonly #lockouts: UpstreamLockouts
   /** The requests whose replies have not begun. `sinceMs` is by `performance.now()`. */
@@ -67,6 +69,7 @@ export class UpstreamRequests {
     this.#parts = parts
     const nowMs = () => Date.parse(parts.now())
     this.#tokens = new UpstreamTokens(parts.client, parts.guard, nowMs)
+    this.#logins = new UpstreamLogins(parts.client)
     this.#served = new ServedAddresses({ ...parts, formatOf: (repository) => this.formatOf(repository), nowMs })
     this.#lockouts = new UpstreamLockouts({
       served: this.#served,
@@ -177,7 +180,7 @@ export class UpstreamRequests {
     upstream: string | undefined,
     { subject, url, headers, method, body, issued, isFile = false, spare = false, claim }: RepositoryRequest,
   ): Promise<UpstreamReply> {
-    const { credentials, client } = this.#parts
+    const { credentials } = this.#parts
     const scope = sourceScope(repository)
     const authorization = await credentials.authorization(scope, url.origin, url.pathname)
     const own = await credentials.headers(scope, url.origin, url.pathname)
@@ -197,6 +200,6 @@ export class UpstreamRequests {
       upstream,
     }
     if (this.formatOf(repository).upstream?.tokens) return this.#tokens.get(url, { ...options, scope, subject })
-    return requireCredentialsAccepted(await client.get(url, options), url, options)
+    return requireCredentialsAccepted(await this.#logins.get(url, options, this.formatOf(repository)), url, options)
   }
 }

@@ -5,7 +5,7 @@ import type { RepositoryRecord, RepositoryRules } from '../../../../protocol/con
 import { conanBinary, conanRecipe } from '../../../support/conan-package.js'
 import { MemoryFleet } from '../../../support/memory-fleet.js'
 import { ORIGIN } from '../../../support/request.js'
-import { bytes, type ScriptedUpstream, scriptedUpstream } from '../../../support/upstream.js'
+import { type Answer, bytes, type ScriptedUpstream, scriptedUpstream, status } from '../../../support/upstream.js'
 
 const OLD = '2025-06-01T10:00:00.123456+0000'
 const NEW = '2025-12-31T10:00:00.000000+0000'
@@ -69,6 +69,47 @@ describe('recipes from an upstream', () => {
     (JSON.parse((await get('/v2/conans/search?q=zlib/*', side, key)).text) as { results: string[] }).results
   const latest = async (version: string, side: 'primary' | 'node' = 'primary', key = 'remote') =>
     JSON.parse((await get(`/v2/conans/zlib/${version}/_/_/latest`, side, key)).text) as Record<string, string>
+
+  it('logs in where the password is not enough, and again when the token has expired', async () => {
+    const [login, path] = ['/v2/users/authenticate', '/v2/conans/zlib/1.2/_/_/revisions']
+    let [password, token] = ['Basic YTpi', 'first']
+    const demanding =
+      (wanted: () => string, body: () => string): Answer =>
+      (request, response) =>
+        request.headers.authorization === wanted() ? response.end(body()) : response.writeHead(401).end()
+    upstream.answer(
+      login,
+      demanding(
+        () => password,
+        () => token,
+      ),
+    )
+    upstream.answer(
+      path,
+      demanding(
+        () => `Bearer ${token}`,
+        () => JSON.stringify({ revisions: [{ revision: token, time: OLD }] }),
+      ),
+    )
+    fleet.credentials.set((await remote({}, { metadataTtlSeconds: 0 })).scope, password)
+    const later = async () => {
+      fleet.nowMs += 60_000
+      return [(await latest('1.2')).revision, upstream.count(login)]
+    }
+    assert.deepEqual(
+      [await later(), await later()],
+      [
+        ['first', 1],
+        ['first', 1],
+      ],
+    )
+    token = 'second'
+    assert.deepEqual(await later(), ['second', 2])
+    password = 'Basic YTpj'
+    upstream.answer('/v2/conans/zlib/1.4/_/_/revisions', status(401))
+    assert.match((await get('/v2/conans/zlib/1.4/_/_/latest')).text, /refuses the credentials/)
+    assert.equal(fleet.failures.splice(0).length, 1)
+  })
 
   it('passes on the times of the upstream, to the last digit', async () => {
     await remote()
