@@ -24,6 +24,8 @@ export const routes: RouteFacts = {
   }),
   traits: {
     'GET /api/charts': { need: 'list' },
+    // A chart without versions still has a list of tags.
+    'GET /v2/:name*/tags/list': { shows: '"1.0.0"' },
     'POST /api/charts': { open: 'the handler asks when the archive has named the chart', takesSample: true },
     'POST /api/prov': {
       open: 'the handler asks when the file has named the chart',
