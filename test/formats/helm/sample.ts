@@ -22,6 +22,9 @@ export const routes: RouteFacts = {
     reference: '1.0.0',
     id: UPLOAD,
   }),
+  emptyReply: (name) => JSON.stringify({ name, tags: [] }),
+  // Blobs are recorded before their manifest.
+  notViews: /\/blobs\//,
   traits: {
     'GET /api/charts': { need: 'list' },
     // A chart without versions still has a list of tags.
