@@ -125,6 +125,11 @@ export interface UpstreamProtocol {
    */
   readonly tokens?: boolean
   /**
+   * Where an upstream that refuses a password elsewhere answers it with a bearer token, as plain text. The path is relative to `root`.
+   * Default: the password is sent with each request.
+   */
+  readonly login?: string
+  /**
    * For ecosystems whose upstreams may give a package any path: reads from the beginning of a file which package it is. undefined: it does
    * not say. Rules rely on this, and names in paths only keep an upstream from being asked. Default: the listing knows all paths.
    */
