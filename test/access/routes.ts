@@ -79,7 +79,7 @@ function loginFor(format: Format, route: RootRoute): Asked {
     body: undefined,
     subject: () => path.slice(1),
     need: traits.need ?? 'login',
-    writes: method !== 'GET',
+    writes: method !== 'GET' && !route.isLocal,
     empty: true,
     traits,
   }

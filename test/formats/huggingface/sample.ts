@@ -15,6 +15,7 @@ export const routes: RouteFacts = {
     kind: 'models',
     id: `acme/${name}`,
     name: `acme/${name}`,
+    owner: 'acme',
     revision: 'main',
     folder: 'main',
     file: 'main/file.txt',
@@ -24,7 +25,9 @@ export const routes: RouteFacts = {
   traits: {
     'GET /api/:kind': { need: 'list' },
     'GET /api/whoami-v2': { need: 'listing user' },
-    'POST /api/validate-yaml': { need: 'list' },
+    'POST /api/validate-yaml': { open: 'clients send no token with it, and it reads nothing that is stored' },
+    'GET /api/organizations/:owner/overview': { need: 'list', empty: 'only an upstream describes an organization' },
+    'GET /api/:kind/:id/auth-check/write': { need: 'write' },
     'POST /api/:kind/:id/paths-info/:revision*': { need: 'read' },
     'DELETE /api/repos/delete': {
       open: 'the handler asks when the body has named the model',
