@@ -32,14 +32,26 @@ compare({
             isListing: true,
             unsteady: OF_SOURCE,
           })
-          for (const { name, version, build } of here) assert.ok(stdout.includes(`/${name}-${version}-${build}.`), name)
+          for (const { name, version, build } of here) assert.ok(stdout.includes(`"${name}-${version}-${build}.`), name)
         }
       },
       files: [],
     },
     {
-      title: 'micromamba downloads and unpacks each package of an explicit list',
+      title: 'pixi locks a large environment',
       run: async (machine) => {
+        const dependencies = { jupyterlab: '*', pandas: '*', 'scikit-learn': '*', 'r-base': '*' }
+        await machine.write({ 'pixi.toml': pixiProject(machine.url, ['linux-64'], dependencies) })
+        await runConda(machine, PIXI, ['lock'], { variables })
+      },
+      files: ['pixi.lock'],
+    },
+    {
+      title: 'micromamba downloads and unpacks each package of an explicit list',
+      run: async (machine, { url }) => {
+        // Packages name the channel from which they were built.
+        machine.mask(url.slice(0, -1), '<registry>')
+        machine.mask(url.slice(0, -1).replace(/^\w+:\/\//, ''), '<registry>')
         await machine.write({
           'explicit.txt': ['@EXPLICIT', ...REAL_PACKAGES.map((path) => machine.url + path)].join('\n'),
         })
@@ -57,15 +69,6 @@ compare({
       },
       files: ['unpacked'],
       unsteady: /\/(?:urls\.txt|repodata_record\.json)$/,
-    },
-    {
-      title: 'pixi locks a large environment',
-      run: async (machine) => {
-        const dependencies = { jupyterlab: '*', pandas: '*', 'scikit-learn': '*', 'r-base': '*' }
-        await machine.write({ 'pixi.toml': pixiProject(machine.url, ['linux-64'], dependencies) })
-        await runConda(machine, PIXI, ['lock'], { variables })
-      },
-      files: ['pixi.lock'],
     },
   ],
 })
