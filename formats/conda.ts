@@ -15,8 +15,8 @@ import { buildOf, channelPath, ownPath, parseFileName, SUBDIR } from './conda/na
 import { repackaging } from './conda/python.js'
 import { CHANNEL_DOCUMENT, upstream } from './conda/upstream.js'
 import { admitsVersion, compareVersions } from './conda/version.js'
-import { redirectIfLate } from './conda/waiting.js'
 import { mergedByFile } from './generic/version-files.js'
+import { redirectIfLate } from './generic/waiting.js'
 import { suitsByPath } from './text/platform.js'
 
 const INDEX = {

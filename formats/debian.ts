@@ -41,6 +41,12 @@ export const debian: Format = {
   hashes: [],
   settings: {
     default_suite: { description: 'The suite for packages that are sent with POST, as to Nexus', values: SUITE },
+    release_fields: {
+      description:
+        'Whose Origin, Label, Suite, Codename and similar fields the Release files of a virtual repository have',
+      values: ['cairn', 'upstream'],
+      isForAllTypes: true,
+    },
   },
   // Gitea's name for the key
   ownPath: (path) => (path === '/repository.key' ? '/key.asc' : path),

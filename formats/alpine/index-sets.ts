@@ -8,6 +8,7 @@ import { ARCHITECTURES, architectureOf, directoryOf, EMPTY_INDEX, forArchitectur
 
 export const indexSets: IndexSetSupport = {
   keyType: 'rsa',
+  hasRelativePaths: true,
   // This list has no entries. It makes the set of the keys exist before the first package.
   lists: () => [KEY_NAMES],
   // A set is built again only if its lists differ, and earlier releases built this one without the empty index.

@@ -5,11 +5,14 @@ import type { Reply } from '../../protocol/http/reply.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from '../generic/listing.js'
+import { sendIndex } from '../generic/waiting.js'
 import { isKeyFile, KEY_NAMES } from './keys.js'
 import { EMPTY_INDEX, isIndexOfBranch } from './name.js'
 import { noarchPath } from './noarch.js'
 
 const KEY_NAMES_BYTES = 4096
+/** apk sends five requests for one file. */
+const REDIRECTS = { most: 4, waitMs: 45_000 }
 
 export async function get(call: RouteCall<{ path: string }>): Promise<Reply> {
   const { path } = call.params
@@ -26,7 +29,7 @@ async function getNoarch(call: RouteCall<unknown>, asked: string): Promise<Reply
 
 export async function getIndex(call: RouteCall<unknown>, path: string): Promise<Reply> {
   return (
-    (await call.send(path, () => ({ 'cache-control': 'no-cache' }))) ??
+    (await sendIndex(call, path, REDIRECTS, () => ({ 'cache-control': 'no-cache' }))) ??
     (await getEmptyIndex(call, path)) ??
     missing(call, path)
   )

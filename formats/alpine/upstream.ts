@@ -11,7 +11,16 @@ import { fieldOf, readStanza, writeEntry, writeStanza } from './entry.js'
 import { indexText, signedIndex } from './index-archive.js'
 import { listBeside } from './index-sets.js'
 import { isKeyFile, KEY_SET } from './keys.js'
-import { architectureOf, branchIn, directoryOf, fileName, forArchitecture, INDEX, parseFileName } from './name.js'
+import {
+  architectureOf,
+  branchIn,
+  directoryOf,
+  fileName,
+  forArchitecture,
+  INDEX,
+  NOARCH,
+  parseFileName,
+} from './name.js'
 import { ApkReader, checkWhole } from './package.js'
 
 const entries: EntryShape = {
@@ -32,13 +41,25 @@ export const offers: OfferSupport = {
   isList: isIndex,
   entries,
   read(stanza, list) {
-    const { P: name, V: version, A, T, U, L, o, m, D } = readStanza(stanza)
+    const { P: name, V: version, T, U, L, o, m, D } = readStanza(stanza)
     if (!name || !version) return undefined
-    // apk takes the directory from the stanza.
-    const path = forArchitecture(directoryOf(list) + fileName({ package: name, version }), A || architectureOf(list))
+    const path = pathIn(list, stanza)
     const meta = writeEntry([[path, writeStanza({ T, U, L, o, m, D })]])
     return { name, version, publishedAt: '', files: [{ path, offered: true }], meta }
   },
+  filesIn(list, stanza) {
+    const [C, S] = [fieldOf(stanza, 'C'), fieldOf(stanza, 'S')]
+    const otherSum = C?.startsWith('Q1') ? { kind: 'control', value: C } : undefined
+    return [{ path: pathIn(list, stanza), otherSum, size: Number(S) || undefined }]
+  },
+  // The sum is that of the control stream, which has a checksum of the data.
+  sumOf: async (file) => (await readBeginning(new ApkReader(file)))?.fields.C,
+}
+
+/** apk takes the directory from the stanza. */
+function pathIn(list: string, stanza: Uint8Array): string {
+  const file = fileName({ package: entries.nameOf(stanza), version: entries.versionOf(stanza) })
+  return forArchitecture(directoryOf(list) + file, fieldOf(stanza, 'A') || architectureOf(list))
 }
 
 /** A set has a single document, which is its own list. */
@@ -60,6 +81,12 @@ const indexSets: UpstreamIndexSupport = {
     // apk installs the highest version from all folders of a branch, such as main and community.
     audienceOf: () => ({ group: 'packages' }),
     areSiblings: (set, other) => branchIn(set) === branchIn(other),
+    isForClientsOf(set, path) {
+      const [branch, own] = [branchIn(set), branchIn(path)]
+      // Clients of every branch may read a folder outside of the branches.
+      const isInBranch = branch === undefined || own === undefined || branch === own
+      return isInBranch && [NOARCH, architectureOf(set)].includes(architectureOf(path))
+    },
   },
 }
 
@@ -85,6 +112,7 @@ export const upstream: UpstreamProtocol = {
   },
   checkFile: async (path, body) => (path.endsWith('.apk') ? checkWhole(body) : undefined),
   mutable: (path) => !path.endsWith('.apk'),
+  replacesFiles: true,
   indexSets,
 }
 

@@ -17,6 +17,7 @@ const LIST_OF_ONE = /\/binary-(?!all\/)[^/]+\/Packages/
 
 export const indexSets: IndexSetSupport = {
   keyType: 'ed25519',
+  hasRelativePaths: true,
   lists: firstLists,
   entries: entriesOf,
   alongside: listsAlongside,

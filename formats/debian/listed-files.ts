@@ -7,7 +7,12 @@ export function filesInStanza(stanza: Buffer): InventoryFile[] {
   const field = (name: string) => new RegExp(`^${name}:[ \\t]*(.*(?:\\n[ \\t].*)*)`, 'im').exec(text)?.[1]?.trim()
   const binary = field('Filename')
   if (binary !== undefined) {
-    const [hash, sum] = strongestOf({ sha256: field('SHA256'), sha1: field('SHA1'), md5: field('MD5sum') })
+    const [hash, sum] = strongestOf({
+      sha256: field('SHA256'),
+      sha512: field('SHA512'),
+      sha1: field('SHA1'),
+      md5: field('MD5sum'),
+    })
     return [{ path: posix.normalize(binary), size: Number(field('Size')) || undefined, digests: { [hash]: sum } }]
   }
   const [hash, lines] = strongestOf({ sha256: field('Checksums-Sha256'), md5: field('Files') })

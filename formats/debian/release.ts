@@ -1,5 +1,6 @@
 /** The Release file, which describes the lists of a set and is signed. */
 import type { IndexSetParts, NamedList } from '../../protocol/format/index-set.js'
+import { signedText } from '../text/clear-signed.js'
 import { sectionOf } from './lists.js'
 
 interface NamedFile extends NamedList {
@@ -10,7 +11,11 @@ interface NamedFile extends NamedList {
 const IN_COMPONENT =
   /^(.+?)\/(?:binary-([^/]+)|source|i18n|dep11|cnf|debian-installer|installer-[^/]+|Contents-[^/]+)(?:\/|$)/
 /** Without these, apt would upgrade everything to the versions of an upstream's backports. */
-const PRIORITY = /^(?:NotAutomatic|ButAutomaticUpgrades): *yes *$/gim
+const PRIORITY = /^(?:NotAutomatic|ButAutomaticUpgrades): *yes *$/i
+
+/** The fields that describe an upstream's own lists and signature, and are never taken over. */
+const OF_GENERATION =
+  /^(?:Date|Valid-Until|Signed-By|Architectures|Components|Acquire-By-Hash|No-Support-for-Architecture-all|MD5Sum|SHA\d+):/i
 
 /** Says that the separate list of packages for every architecture is of no use, because all lists have them. apt does not read it then. */
 export const REPEATS_ALL = /^No-Support-for-Architecture-all:.*\bPackages\b/im
@@ -25,14 +30,19 @@ export function releaseText(
   const named = (group: 1 | 2) =>
     [...new Set(files.flatMap(({ path }) => IN_COMPONENT.exec(path)?.[group] ?? []))].sort().join(' ')
   const components = named(1)
-  const [release = new Uint8Array()] = upstreams[0]?.documents.values() ?? []
-  return [
+  const [release] = upstreams[0]?.documents.values() ?? []
+  const fields = release ? fieldsOf(release) : []
+  const isAsUpstream = release !== undefined && record.settings?.release_fields === 'upstream'
+  // Clients refuse a repository whose label changes.
+  const own = [
     'Origin: Cairn',
-    // Clients refuse a repository whose label changes.
     `Label: ${record.key}`,
     ...(suite === undefined ? [] : [`Suite: ${suite}`, `Codename: ${suite}`]),
+  ]
+  return [
+    ...(isAsUpstream ? fields : own),
     `Date: ${new Date(at).toUTCString().replace('GMT', 'UTC')}`,
-    ...(Buffer.from(release).toString('latin1').match(PRIORITY) ?? []),
+    ...(isAsUpstream ? [] : fields.filter((field) => PRIORITY.test(field))),
     ...(components === '' ? [] : [`Architectures: ${named(2)}`, `Components: ${components}`]),
     ...(isRepeated && components !== '' ? ['No-Support-for-Architecture-all: Packages'] : []),
     'Acquire-By-Hash: yes',
@@ -46,4 +56,12 @@ export function releaseText(
     ),
     '',
   ].join('\n')
+}
+
+/** The first line of each field that describes the suite. Text around a signature does not count. */
+function fieldsOf(release: Uint8Array): string[] {
+  const lines = Buffer.from(signedText(release)?.content ?? release)
+    .toString()
+    .split(/\r?\n/)
+  return lines.filter((line) => /^\w[\w-]*:/.test(line) && !OF_GENERATION.test(line))
 }

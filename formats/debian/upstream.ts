@@ -3,6 +3,7 @@
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
 
+import { posix } from 'node:path'
 import type { Digest, HashName } from '../../protocol/contract/records/files.js'
 import type {
   ListAudience,
@@ -59,17 +60,21 @@ const indexSets: UpstreamIndexSupport = {
   lastingPath,
   digestIn: (path) => SHA256_PATH.exec(path)?.[1] as Digest | undefined,
   offers: {
-    isList: (path) => /(?:^|\/)Packages(?:\.(?:gz|xz|zst))?$/.test(path) && !path.includes('/debian-installer/'),
+    isList: (path) => /(?:^|\/)Packages(?:\.(?:gz|xz|zst|bz2))?$/.test(path) && !path.includes('/debian-installer/'),
     entries: { end: '\n\n' },
     read: readOffer,
-    namesFiles: (path) => /(?:^|\/)(?:Packages|Sources)(?:\.(?:gz|xz|zst))?$/.test(path),
+    namesFiles: (path) => /(?:^|\/)(?:Packages|Sources)(?:\.(?:gz|xz|zst|bz2))?$/.test(path),
     filesIn: (list, stanza) => {
       // Clients of a flat repository may have its folder in their address, and then the list names files without it.
       const folder = list.startsWith('dists/') ? '' : list.slice(0, list.lastIndexOf('/') + 1)
-      return filesInStanza(Buffer.from(stanza)).map(({ path, digests: { sha256 } = {} }) => ({
-        path: path.startsWith(folder) ? path : folder + path,
-        promised: sha256 ? { sha256 } : {},
-      }))
+      return filesInStanza(Buffer.from(stanza)).map(({ path, size, digests: { sha256, ...others } = {} }) => {
+        const [[kind, value] = []] = Object.entries(others)
+        return {
+          path: path.startsWith(folder) ? path : posix.join(folder, path),
+          promised: sha256 ? { sha256 } : {},
+          ...(kind && value && { otherSum: { kind, value: value.toLowerCase() }, size }),
+        }
+      })
     },
   },
   merging: {

@@ -4,7 +4,7 @@
  */
 import type { IndexFile, IndexSetSupport, ListFrame, UpstreamSet } from '../../protocol/format/index-set.js'
 import { readExtras, writeExtra } from './extras.js'
-import { joinedExtras, type MemberExtra } from './joined-extras.js'
+import { joinedExtras, kindOf, type MemberExtra } from './joined-extras.js'
 import { LISTS, type ListName, listedPackage, writeEntry } from './lists.js'
 import { INDEXES, isMutable } from './name.js'
 import { repomd } from './repomd.js'
@@ -44,8 +44,8 @@ export const indexSets: IndexSetSupport = {
     const ofMembers = [...own.map((one) => ({ ...one, open: () => open(one.blob) })), ...upstreams.flatMap(extrasOf)]
     const joined = await joinedExtras(ofMembers, parts)
     const extras = [...joined, ...ofMembers]
-    // The first one that has groups provides them. They may be there twice, compressed and not.
-    const types = [...named, ...extras].map(({ type }) => type.replace(/_gz$/, ''))
+    // The first file of each kind counts.
+    const types = [...named, ...extras].map(({ type }) => kindOf(type))
     const all = [...named, ...extras].filter((_, i) => types.indexOf(types[i] ?? '') === i)
     const text = repomd(all, at, set.slice(0, -`${INDEXES}/`.length))
     return [
@@ -61,7 +61,9 @@ export const indexSets: IndexSetSupport = {
 }
 
 function extrasOf(upstream: UpstreamSet): MemberExtra[] {
-  return unchangedFiles(upstream).map((file) => {
+  const files = unchangedFiles(upstream)
+  const firsts = files.filter((file) => file === files.find(({ type }) => kindOf(type) === kindOf(file.type)))
+  return firsts.map((file) => {
     const [path = ''] = [...upstream.lists].find(([, { digest }]) => digest === file.blob.digest) ?? []
     return { ...file, open: () => upstream.open(path) }
   })

@@ -1,6 +1,6 @@
 /**
- * Joins the advisories and the module streams of a virtual repository's members. Clients read one file of each type, and would take the
- * packages of the other members for free of advisories. A file that cannot be read is left out and reported.
+ * Joins the advisories, groups and module streams of a virtual repository's members. Clients read one file of each type, and would take
+ * the packages of the other members for free of advisories. A file that cannot be read is left out and reported.
  */
 
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
@@ -38,19 +38,8 @@ const EDGE_BYTES = 16 * 1024
 const UNPACKED_BYTES = 2 * 1024 ** 3
 
 const JOININGS: Readonly<Record<string, Joining>> = {
-  updateinfo: {
-    name: 'updateinfo.xml',
-    head: '<?xml version="1.0" encoding="UTF-8"?>\n<updates>',
-    tail: '</updates>\n',
-    isReversed: false,
-    begin(text) {
-      const at = text.search(/<updates[\s>/]/)
-      const end = at < 0 ? -1 : text.indexOf('>', at)
-      if (end < 0) return undefined
-      return text[end - 1] === '/' ? '</updates>' : text.slice(end + 1)
-    },
-    end: (text) => (text.includes('</updates') ? text.slice(0, text.lastIndexOf('</updates')) : undefined),
-  },
+  updateinfo: xmlJoining('updateinfo.xml', 'updates'),
+  group: xmlJoining('comps.xml', 'comps'),
   modules: {
     name: 'modules.yaml',
     head: '',
@@ -65,6 +54,29 @@ const JOININGS: Readonly<Record<string, Joining>> = {
   },
 }
 
+function xmlJoining(name: string, root: string): Joining {
+  const closing = `</${root}`
+  const opening = new RegExp(`<${root}[\\s>/]`)
+  return {
+    name,
+    head: `<?xml version="1.0" encoding="UTF-8"?>\n<${root}>`,
+    tail: `${closing}>\n`,
+    isReversed: false,
+    begin(text) {
+      const at = text.search(opening)
+      const end = at < 0 ? -1 : text.indexOf('>', at)
+      if (end < 0) return undefined
+      return text[end - 1] === '/' ? `${closing}>` : text.slice(end + 1)
+    },
+    end: (text) => (text.includes(closing) ? text.slice(0, text.lastIndexOf(closing)) : undefined),
+  }
+}
+
+/** A member may have its groups twice, compressed and not. */
+export function kindOf(type: string): string {
+  return type.replace(/^group_\w+$/, 'group')
+}
+
 /** `extras`: in the order of the members. Returns a file for each type that several members have. */
 export async function joinedExtras(
   extras: readonly MemberExtra[],
@@ -72,7 +84,7 @@ export async function joinedExtras(
 ): Promise<(RepomdFile & { blob: StoredBlob })[]> {
   const joined = []
   for (const [type, joining] of Object.entries(JOININGS)) {
-    const sources = extras.filter((one) => one.type === type)
+    const sources = extras.filter((one) => kindOf(one.type) === type)
     if (sources.length < 2) continue
     const leaveOut: LeaveOut = (path, error) => {
       if (!isUnreadable(error)) throw error
@@ -87,7 +99,13 @@ export async function joinedExtras(
     }
     const inputs = opened.map(({ blob }) => blob.digest).join()
     const { blob, plain } = await derive(set + type, inputs, () => textOf(opened, joining, leaveOut))
-    joined.push({ type, path: `${set}${blob.digest}-${joining.name}.gz`, blob, plain })
+    // dnf 4 takes a compressed file for groups only under this type.
+    joined.push({
+      type: type === 'group' ? 'group_gz' : type,
+      path: `${set}${blob.digest}-${joining.name}.gz`,
+      blob,
+      plain,
+    })
   }
   return joined
 }

@@ -4,13 +4,18 @@ import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from '../generic/listing.js'
+import { sendIndex } from '../generic/waiting.js'
 import { extraPath } from './extras.js'
 import { INDEXES, isMutable } from './name.js'
+
+/** librepo follows six, and a proxy in front of Cairn may need one. */
+const REDIRECTS = { most: 5, waitMs: 20_000 }
 
 export async function get(call: RouteCall<{ path: string }>): Promise<Reply> {
   const { path } = call.params
   if (path === '' || path.endsWith('/')) return listing(call)
-  return (await call.send(path)) ?? fromGiteaPath(path) ?? missing(call, path)
+  const reply = await (path.includes(`/${INDEXES}/`) ? sendIndex(call, path, REDIRECTS) : call.send(path))
+  return reply ?? fromGiteaPath(path) ?? missing(call, path)
 }
 
 /**
@@ -27,7 +32,7 @@ function fromGiteaPath(path: string): Reply | undefined {
 export async function getIndex(call: RouteCall<{ file: string }>): Promise<Reply> {
   const path = `${INDEXES}/${call.params.file}`
   const revalidated = () => ({ 'cache-control': 'no-cache' })
-  const reply = await (isMutable(path) ? call.send(path, revalidated) : call.send(path))
+  const reply = await sendIndex(call, path, REDIRECTS, isMutable(path) ? revalidated : undefined)
   if (reply) return reply
   const extra = await extraPath(call)
   return (extra === undefined ? undefined : await call.send(extra, revalidated)) ?? missing(call, path)

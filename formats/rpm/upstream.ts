@@ -3,8 +3,15 @@
  * its own versions there, and may have any path, so its name and version are read from the package itself.
  */
 
+import { posix } from 'node:path'
 import type { Digest, HashName } from '../../protocol/contract/records/files.js'
-import type { MergedPart, NamedList, UpstreamIndexSupport, UpstreamSet } from '../../protocol/format/index-set.js'
+import type {
+  FileInList,
+  MergedPart,
+  NamedList,
+  UpstreamIndexSupport,
+  UpstreamSet,
+} from '../../protocol/format/index-set.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { readBeginning } from '../archive/beginning.js'
@@ -50,7 +57,11 @@ const indexSets: UpstreamIndexSupport = {
     entries: { begin: '<package ', end: '</package>' },
     read: readOffer,
     filesIn: (list, entry) =>
-      fileInEntry(entry).map((file) => ({ ...file, path: list.slice(0, list.lastIndexOf('repodata/')) + file.path })),
+      fileInEntry(entry).map((file) => ({
+        ...file,
+        ...otherSumIn(entry),
+        path: posix.join(list.slice(0, list.lastIndexOf('repodata/')), file.path),
+      })),
   },
   merging: {
     setOf: () => undefined,
@@ -174,6 +185,13 @@ function versionIn(entry: Uint8Array): string {
   const [, about = ''] = /<version\s([^<>]*)>/.exec(text) ?? []
   const attribute = (name: string) => new RegExp(`\\b${name}="([^"]*)"`).exec(about)?.[1] ?? ''
   return versionOf({ epoch: Number(attribute('epoch')), version: attribute('ver'), release: attribute('rel'), arch })
+}
+
+/** The checksum of a package, unless that is a SHA-256. It follows the name and the version. */
+function otherSumIn(entry: Uint8Array): Pick<FileInList, 'otherSum'> {
+  const [, attributes = '', value = ''] = /<checksum ([^<>]{1,100})>([0-9a-fA-F]{32,128})</.exec(headOf(entry)) ?? []
+  const { hash: kind } = HASHES.get(/type="(\w{1,10})"/.exec(attributes)?.[1] ?? '') ?? {}
+  return { otherSum: kind && { kind, value: value.toLowerCase() } }
 }
 
 /** Only the primary list has the time of the file. Clients ignore entries of the other lists that it lacks. */

@@ -125,6 +125,11 @@ export interface UpstreamSet {
 export interface IndexSetSupport {
   /** What the ecosystem's oldest clients verify. undefined: the indexes are not signed. */
   readonly keyType?: SigningKeyType
+  /**
+   * Clients join their address with the paths in indexes as they are, so reads may have `.`, `..` and empty segments. These are resolved
+   * within the repository before routes, rights and rules see the path. Default: they are refused.
+   */
+  readonly hasRelativePaths?: true
   /** Paths of the lists that exist even in an empty repository. */
   lists(record: RepositoryRecord): readonly string[]
   /** `versions`: all versions of one package that may be used, in order of publication. */
@@ -185,7 +190,18 @@ export interface OfferSupport {
   /** Whether a list names files, so that `filesIn` understands its entries. Default: `isList`. */
   namesFiles?(path: string): boolean
   /** The files that an entry names, with their paths in the repository. Default: those of `read`. */
-  filesIn?(list: string, entry: Uint8Array): readonly { path: string; promised?: PromisedHashes }[]
+  filesIn?(list: string, entry: Uint8Array): readonly FileInList[]
+  /** Computes a `FileInList.otherSum` of a kind that only the format knows. undefined: the file has none. Default: all kinds are hashes. */
+  sumOf?(file: AsyncIterable<Uint8Array>): Promise<string | undefined>
+}
+
+export interface FileInList {
+  path: string
+  promised?: PromisedHashes
+  /** What a list without SHA-256 has instead. `kind`: the name of a hash, unless the format has `sumOf`. */
+  otherSum?: { kind: string; value: string } | undefined
+  /** It counts only beside `otherSum`, while the bytes of the file are not here. */
+  size?: number | undefined
 }
 
 /** Whether the file at a path of an index set is a list that names files. */
@@ -209,6 +225,8 @@ export interface MergeSupport {
   audienceOf?(list: string): ListAudience
   /** Whether clients read two different sets as parts of one distribution, so that their lists can be in one group. Default: no. */
   areSiblings?(set: string, other: string): boolean
+  /** Whether the clients of a set can install the file at a path. An own package hides its name only from those. Default: from all clients. */
+  isForClientsOf?(set: string, path: string): boolean
 }
 
 export interface ListAudience {

@@ -49,7 +49,7 @@ function decode(raw: string): string {
 function check(segment: string): void {
   if (segment === '') throw refused('The path has an empty segment')
   if (segment === '.' || segment === '..') throw refused('The path has a relative segment')
-  if (FORBIDDEN.test(segment)) throw oddCharacterError()
+  if (FORBIDDEN.test(segment)) throw refused('The path holds a backslash or a control character')
   if (segment.length > MAX_SEGMENT || (segment.length * 3 > MAX_SEGMENT && Buffer.byteLength(segment) > MAX_SEGMENT))
     throw refused(`A segment of the path is longer than ${MAX_SEGMENT} bytes`)
 }
@@ -59,8 +59,23 @@ export function withOddCharactersMasked(raw: string): string {
   return raw.includes('%') ? raw.replace(/%(?:0[1-9a-f]|1[0-9a-f]|5c|7f|c2%[89][0-9a-f])/gi, '%EF%BF%BD') : raw
 }
 
-export function oddCharacterError(): RegistryError {
-  return refused('The path holds a backslash or a control character')
+/** A raw path as a web server reads it: without empty segments, '.' and '..'. One that leads above its root stays as it is. */
+export function withSegmentsResolved(raw: string): string {
+  if (!/\/[./]/.test(raw)) return raw
+  const segments: string[] = []
+  for (const segment of raw.split('/').slice(1, -1))
+    if (segment === '..' && segments.pop() === undefined) return raw
+    else if (!['', '.', '..'].includes(segment)) segments.push(segment)
+  return ['', ...segments, raw.slice(raw.lastIndexOf('/') + 1)].join('/')
+}
+
+/** What `parsePath` throws for a raw path. */
+export function refusalOfPath(raw: string): unknown {
+  try {
+    return void parsePath(raw)
+  } catch (error) {
+    return error
+  }
 }
 
 function refused(message: string, cause?: unknown): RegistryError {

@@ -12,7 +12,7 @@ import { alpine } from '../../formats/alpine.js'
 import { type ClientGuide, TOKEN } from '../../protocol/format/client-guide.js'
 import { guidesOf } from '../../protocol/format/client-lines.js'
 import { affected, imported, osv } from '../advisories/osv.js'
-import { apkIndex, apkOf, apkStanza, listedApks } from '../support/apk-package.js'
+import { apkIndex, apkOf, apkStanza, gzipStreams, listedApks } from '../support/apk-package.js'
 import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 import { APK } from './apk.js'
@@ -235,16 +235,3 @@ describe('Alpine repositories with real tools', { skip }, () => {
     clientsSucceed('at a node that is cut off', () => fleet.nodeUrls[0])
   })
 })
-
-/** Finds the borders in another way than Cairn does: a stream ends where the next header follows whole gzip data. */
-function gzipStreams(file: Buffer): Buffer[] {
-  const magic = file.subarray(0, 3)
-  for (let at = file.indexOf(magic, 1); at > 0; at = file.indexOf(magic, at + 1))
-    try {
-      gunzipSync(file.subarray(0, at))
-      return [file.subarray(0, at), ...gzipStreams(file.subarray(at))]
-    } catch {
-      // The bytes only looked like a header.
-    }
-  return [file]
-}

@@ -150,12 +150,18 @@ describe('dnf', { skip: skip ?? false }, () => {
     assert.deepEqual(names.split('\n').sort(), ['leaf-1.0', 'moss-1.0', 'moss-1.1', 'stone-1.0'])
   })
 
-  it('reads the advisories and module streams of all members of a virtual repository', root, async () => {
+  it('reads the advisories, groups and module streams of all members of a virtual repository', root, async () => {
     await put('closed', 'repodata/updateinfo.xml', Buffer.from(UPDATES.replace('MOSS-1', 'MOSS-2')))
+    await put(
+      'closed',
+      'repodata/comps.xml',
+      Buffer.from(COMPS.replace('mosses', 'stones').replace('Mosses', 'Stones')),
+    )
     await put('closed', 'repodata/modules.yaml', Buffer.from(MODULES.replace('meadow', 'quarry')))
     await fleet.settled()
     const at = await machine('primary', 'all', { password: fleet.admin.split(' ')[1] ?? '' })
     assert.match(await dnf(['module', 'list'], at), /meadow\s+1\s.*quarry\s+1\s/s)
+    assert.deepEqual((await dnf(['group', 'list'], at)).match(/Mosses|Stones/g)?.sort(), ['Mosses', 'Stones'])
     await dnf(['install', 'moss-1.0'], at)
     assert.deepEqual((await dnf(['updateinfo', 'list'], at)).match(/MOSS-\d/g)?.sort(), ['MOSS-1', 'MOSS-2'])
   })

@@ -76,3 +76,16 @@ export async function listedApks(reply: Response): Promise<string[]> {
     .matchAll(/\nP:(.*)\nV:(.*)\nA:(.*)/g)
   return [...stanzas].map(([, name, version, arch]) => `${arch}/${name}-${version}`).sort()
 }
+
+/** Finds the borders in another way than Cairn does: a stream ends where the next header follows whole gzip data. */
+export function gzipStreams(file: Buffer): Buffer[] {
+  const magic = file.subarray(0, 3)
+  for (let at = file.indexOf(magic, 1); at > 0; at = file.indexOf(magic, at + 1))
+    try {
+      gunzipSync(file.subarray(0, at))
+      return [file.subarray(0, at), ...gzipStreams(file.subarray(at))]
+    } catch {
+      // The bytes only looked like a header.
+    }
+  return [file]
+}

@@ -1,10 +1,12 @@
 /** A web server for a folder, as the upstreams of apt, dnf, apk and conda are. It follows nginx: validators from the file's time and size. */
-import { readFile, stat } from 'node:fs/promises'
-import { join, posix } from 'node:path'
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { dirname, join, posix } from 'node:path'
 import { type Answer, type ScriptedUpstream, scriptedUpstream } from './upstream.js'
 
 export interface StaticSite extends ScriptedUpstream {
   folder: string
+  /** Writes a file by its path below the folder. */
+  put(path: string, content: string | Uint8Array): Promise<void>
 }
 
 /** `moved`: matches the paths that are redirected to a second server, with a signature in the query, as a CDN has them. */
@@ -16,7 +18,11 @@ export async function staticSite(folder: string, moved?: RegExp): Promise<Static
     if (moved?.test(path)) response.writeHead(302, { location: `${cdn.url}${path.slice(1)}?signature=a%2Bb` }).end()
     else files(request, response, nth)
   })
-  return { ...site, folder, close: async () => void (await Promise.all([site.close(), cdn.close()])) }
+  const put: StaticSite['put'] = async (path, content) => {
+    await mkdir(dirname(join(folder, path)), { recursive: true })
+    await writeFile(join(folder, path), content)
+  }
+  return { ...site, folder, put, close: async () => void (await Promise.all([site.close(), cdn.close()])) }
 }
 
 async function send(

@@ -25,10 +25,10 @@ export interface MergedListsParts {
   merging: MergeSupport
   /** Remote members, in order of priority. */
   members: readonly SingleRepository[]
-  /** Whether a package of this name was published here. */
-  isOwn: (name: string) => boolean
+  /** Whether a package of this name was published here for the clients of the set. */
+  isOwn: (name: string, set: string) => boolean
   /** Whether a package that was published here hides this version of an upstream's package. */
-  hides: (name: string, version: () => string) => boolean | Promise<boolean>
+  hides: (name: string, set: string, version: () => string) => boolean | Promise<boolean>
   /** Whether packages of several members are shown for the name. */
   merges: (name: string) => boolean
   /** Whether later upstreams add their versions to the packages of earlier ones. */
@@ -60,12 +60,14 @@ interface Source {
 
 /** The entries of upstreams in a list. */
 interface Beginning {
+  /** The set that the list belongs to. */
+  within: string
   sources: Source[]
   /** The names that earlier upstreams have in other lists. */
   rivals: RivalNames[]
   /** Identifies the lists of the upstreams. */
   from: string
-  /** Names that packages in these lists have or claim, except for those that are hidden altogether. */
+  /** Names that packages in these lists have or claim, except for those that are hidden for good. */
   names: Set<string>
   /** The packages and claims that are left out. */
   hidden: Set<string>
@@ -186,6 +188,7 @@ export class MergedLists {
     const known = this.#beginnings.get(list)
     if (known?.from === from && known.rivals.map(sourceOf).join() === rivals.map(sourceOf).join()) return known
     const beginning = {
+      within: this.#parts.support.setOf(list),
       sources,
       rivals,
       from,
@@ -201,11 +204,12 @@ export class MergedLists {
 
   /** The entries of upstreams that nothing hides. `notes`: their names are remembered. */
   async *#visible(
-    { sources, rivals, names, hidden }: Beginning,
+    { within, sources, rivals, names, hidden }: Beginning,
     notes = false,
   ): AsyncGenerator<Buffer[], void, undefined> {
     const { merging, isOwn, hides, merges, mergesUpstreams } = this.#parts
     const { nameOf, versionOf }: EntryShape = merging.entries
+    const mayReturn = merging.isForClientsOf !== undefined
     /** Names of upstreams that come first. */
     const earlier = new Set<string>()
     for (const { set, path } of sources) {
@@ -225,19 +229,19 @@ export class MergedLists {
           const isMerged = merges(name)
           const isTaken = (isEarlier(name) && !isMerged) || set.member.screen?.reserves(name) === true
           const isRefused = !isTaken && (isBlocked(set.member, name, versionOf(entry)) || isYoung(name, entry))
-          const isHidden = isTaken || isRefused || (await hides(name, () => versionOf(entry)))
+          const isHidden = isTaken || isRefused || (await hides(name, within, () => versionOf(entry)))
           const isClaimTaken = (claimed: string): boolean => {
             if (claimed === name) return false
-            const isOfOthers = (isOwn(claimed) || isEarlier(claimed)) && !merges(claimed)
+            const isOfOthers = (isOwn(claimed, within) || isEarlier(claimed)) && !merges(claimed)
             const isRemoved = isOfOthers || set.member.screen?.reserves(claimed) === true
             if (notes && isRemoved) hidden.add(`${name} as ${claimed}`)
-            else if (notes) names.add(detached(claimed))
+            if (notes && (!isRemoved || mayReturn)) names.add(detached(claimed))
             return isRemoved
           }
           if (!isHidden) visible.push(withoutTakenClaims(merging.entries, entry, isClaimTaken))
           if (!notes) continue
           if (isHidden) hidden.add(isMerged || isRefused ? `${name} ${versionOf(entry)}` : name)
-          if (!isHidden || isMerged) names.add(name)
+          if (!isHidden || isMerged || mayReturn) names.add(name)
         }
         yield visible
       }

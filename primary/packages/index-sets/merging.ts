@@ -2,6 +2,7 @@
 
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { isAttachment } from '../../../protocol/format/attachment.js'
 import { AWAY } from '../../../protocol/format/freshness.js'
 import type {
   IndexSetSupport,
@@ -26,12 +27,14 @@ export interface IndexMergingParts {
   record: RepositoryRecord
   /** Remote members, in order of priority. */
   members: readonly SingleRepository[]
+  /** The scopes of the local members. */
+  localScopes: readonly string[]
   support: IndexSetSupport
   upstream: UpstreamIndexSupport
   merging: MergeSupport
   packages: PackageSource
   merges: (name: string) => boolean
-  metadata: Pick<Metadata, 'version' | 'allVersions' | 'files'>
+  metadata: Pick<Metadata, 'version' | 'versions' | 'allVersions' | 'files'>
   blobs: Pick<Blobs, 'open'>
   onYoung: MergedListsParts['onYoung']
   /** Called with the reason when a member is left out. */
@@ -48,8 +51,8 @@ type ListFailures = Map<SingleRepository, RegistryError>
 export class IndexMerging {
   readonly #parts: IndexMergingParts
   readonly #lists: MergedLists
-  /** Names of the packages that local members know. */
-  readonly #known = new Set<string>()
+  /** Names of the packages that local members know, with the paths of their files if the format asks where they lie. */
+  readonly #known = new Map<string, readonly string[]>()
   /** Names of the sets that upstreams have delivered, where a set can hide packages in its siblings. */
   readonly #upstreamSets = new Set<string>()
 
@@ -69,8 +72,8 @@ export class IndexMerging {
       onYoung,
       onFault,
       frame: (list, entries) => support.frame?.(list, entries) ?? {},
-      isOwn: (name) => this.#known.has(name),
-      hides: (name, version) => this.#known.has(name) && (!merges(name) || hasVersion(packages, name, version())),
+      isOwn: (name, set) => this.#isOwn(name, set),
+      hides: (name, set, version) => this.#isOwn(name, set) && (!merges(name) || hasVersion(packages, name, version())),
     })
   }
 
@@ -79,7 +82,7 @@ export class IndexMerging {
   }
 
   async start(): Promise<void> {
-    for await (const name of this.#parts.packages.names()) this.#known.add(name)
+    for await (const name of this.#parts.packages.names()) await this.#learn(name)
     for (const { record } of this.#hidingMembers)
       for await (const { package: set } of recordedSets(this.#parts.metadata, record)) this.#upstreamSets.add(set)
   }
@@ -92,9 +95,25 @@ export class IndexMerging {
   }
 
   /** To be called for each package that has changed here. Returns whether that changes what upstreams add. */
-  note(name: string): boolean {
-    this.#known.add(name)
+  async note(name: string): Promise<boolean> {
+    await this.#learn(name)
     return this.#lists.note(name)
+  }
+
+  /** Withheld versions count, too, so that a block never leads clients to an upstream's package. */
+  async #learn(name: string): Promise<void> {
+    const { merging, localScopes, metadata } = this.#parts
+    const paths: string[] = []
+    for (const scope of merging.isForClientsOf ? localScopes : [])
+      for await (const { files } of metadata.versions(scope, name))
+        for (const file of files) if (!isAttachment(file)) paths.push(file.path)
+    this.#known.set(name, paths)
+  }
+
+  /** A name whose files were all removed stays reserved everywhere. */
+  #isOwn(name: string, set: string): boolean {
+    const paths = this.#known.get(name)
+    return paths?.length === 0 || paths?.some((path) => this.#parts.merging.isForClientsOf?.(set, path)) === true
   }
 
   /**

@@ -65,6 +65,7 @@ export function openIndexer({ state, ledger, blobs, registry, keys, now, ...opti
           ? {
               ...common,
               members: remote,
+              localScopes: members.flatMap(({ record: { type, scope } }) => (type === 'local' ? [scope] : [])),
               support,
               upstream: upstream.indexSets,
               merging,

@@ -180,7 +180,7 @@ export class RepositoryIndex {
       if (isIndexSet(name))
         for (const set of [name, ...(this.#merging?.noteSet(name, this.#recorded) ?? [])]) this.#due.add(set)
       else await this.#set(name, await packages.versions(name))
-      if (!isIndexSet(name) && this.#merging?.note(name)) for (const set of this.#recorded) this.#due.add(set)
+      if (!isIndexSet(name) && (await this.#merging?.note(name))) for (const set of this.#recorded) this.#due.add(set)
     }
   }
 
@@ -288,8 +288,10 @@ export class RepositoryIndex {
         return lost.length > 0 ? this.#contentsOf(set, before) : undefined
       }
       const { inputs, upstreams, members, store } = plan
+      // Settings may tell what the documents take from those of upstreams.
+      const sources = [...upstreams.map(digestOfDocuments), ...Object.entries(this.#parts.record.settings ?? {})]
       return {
-        notes: { lists: inputs, upstreams: upstreams.map(digestOfDocuments).join(), ...members },
+        notes: { lists: inputs, upstreams: sources.join(), ...members },
         upstreams,
         store,
       }

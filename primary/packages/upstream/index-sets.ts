@@ -56,7 +56,10 @@ type NamedLists = ReadonlyMap<string, NamedList>
 
 /** How often a set is read again while the upstream replaces it, and the time in between. */
 const [ATTEMPTS, AGAIN_MS] = [4, 500]
-/** The documents of a set are requested one after another. A set that was read this recently is not read again for the next one. */
+/**
+ * The documents of a set are requested one after another. A set that was read this recently is not read again for the next one,
+ * unless the repository's time to live is shorter.
+ */
 const RECENT_MS = 5000
 const REMEMBERED = 100
 const UNTRUSTED = 'upstream_signature'
@@ -151,7 +154,8 @@ export class UpstreamIndexSets {
   async #refresh(set: IndexSet): Promise<void> {
     const key = `${set.repository.scope}\0${set.name}`
     const nowMs = Date.parse(this.#parts.now())
-    if (nowMs - (this.#readAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < RECENT_MS) return
+    const recentMs = Math.min(RECENT_MS, (set.repository.metadataTtlSeconds ?? Number.POSITIVE_INFINITY) * 1000)
+    if (nowMs - (this.#readAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < recentMs) return
     for (let attempt = 1; !(await this.#readGeneration(set, attempt === ATTEMPTS)); attempt++) {
       if (attempt === ATTEMPTS)
         throw new RegistryError('upstream', `The upstream's indexes ${set.name} do not agree with each other`, {

@@ -3,11 +3,12 @@
  * (protocol/registry/kinds/remote/replaced.ts). The note is committed before the index, so no client gets the new index and then the old file.
  */
 
+import { createHash } from 'node:crypto'
 import type { PromisedHashes, RecordedFile, StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { ReadableListing } from '../../../protocol/contract/records/listing.js'
 import { type FileRecord, isIndexSet } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
+import type { FileInList, OfferSupport, UpstreamIndexSupport } from '../../../protocol/format/index-set.js'
 import type { ListingCache } from '../../../protocol/registry/kinds/remote/listings.js'
 import {
   encodeReplaced,
@@ -26,7 +27,7 @@ import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 export interface ReplacedFilesParts {
   metadata: Pick<Metadata, 'file' | 'files' | 'package'>
   ledger: Pick<Ledger, 'commit'>
-  blobs: Pick<Blobs, 'open'>
+  blobs: Pick<Blobs, 'open' | 'has'>
   listings: Pick<ListingCache, 'read'>
   /** Author of the changes in the log. */
   by: string
@@ -38,6 +39,7 @@ type ComparedFiles = Map<string, ReplacedFile | undefined>
 const SUM = /^[0-9a-f]{32,128}$/i
 const PAGE = 1000
 const LISTS_REMEMBERED = 10_000
+const SUMS_REMEMBERED = 50_000
 /** The notes of a repository are one step of the log. Further files are noted when their index changes again. */
 const MOST_NOTED = 1000
 
@@ -45,6 +47,8 @@ export class ReplacedFiles {
   readonly #parts: ReplacedFilesParts
   /** The digests of the lists that this process has compared last, by scope and path. */
   readonly #compared = lru<string>(LISTS_REMEMBERED)
+  /** Other sums of held files, by digest and kind; '': the file has none. */
+  readonly #sums = lru<string>(SUMS_REMEMBERED)
   readonly #turn = new SerialQueue()
 
   constructor(parts: ReplacedFilesParts) {
@@ -91,19 +95,43 @@ export class ReplacedFiles {
     const lists = all.filter((file) => this.#compared.get(keyOf(file)) !== file.digest)
     if (lists.length === 0) return
     const names = new Set<string>()
-    const digests = new Map<string, Pick<RecordedFile, 'digest'>>()
-    for await (const { package: name, path, digest } of this.#held(scope, '')) {
+    const digests = new Map<string, Pick<RecordedFile, 'digest' | 'size'>>()
+    for await (const { package: name, path, digest, size } of this.#held(scope, '')) {
       names.add(name)
-      digests.set(path, { digest })
+      digests.set(path, { digest, size })
     }
     const compared: ComparedFiles = new Map()
     for (const list of digests.size > 0 ? lists : [])
-      for await (const [path, promised] of this.#offered(scope, support, list, names)) {
-        const held = digests.get(path)
-        if (held) compared.set(path, contradiction(held, promised))
+      for await (const listed of this.#offered(scope, support, list, names)) {
+        const held = digests.get(listed.path)
+        if (!held) continue
+        const isOther = await this.#hasOtherSum(scope, support.offers, held, listed)
+        compared.set(
+          listed.path,
+          isOther ? { digest: held.digest, promised: {} } : contradiction(held, listed.promised),
+        )
       }
     await this.#note(scope, compared)
     for (const list of lists) this.#compared.set(keyOf(list), list.digest)
+  }
+
+  /** Whether a list without SHA-256 describes another file than the held one. An evicted file is not fetched for this. */
+  async #hasOtherSum(
+    scope: string,
+    { sumOf }: Pick<OfferSupport, 'sumOf'> = {},
+    { digest, size }: Pick<RecordedFile, 'digest' | 'size'>,
+    { path, otherSum, size: listedSize = size }: FileInList,
+  ): Promise<boolean> {
+    const { metadata, blobs } = this.#parts
+    if (!otherSum) return false
+    const key = `${digest} ${otherSum.kind}`
+    const file = !this.#sums.has(key) && (await blobs.has(digest)) ? await metadata.file(scope, path) : undefined
+    if (file?.digest === digest) {
+      const bytes = (await blobs.open(file, scope)).read()
+      this.#sums.set(key, (await (sumOf ? sumOf(bytes) : hashOf(bytes, otherSum.kind))) ?? '')
+    }
+    const sum = this.#sums.get(key)
+    return sum ? sum !== otherSum.value : listedSize !== size
   }
 
   /** The files of the named packages. A list that cannot be read is passed on as it is, and clients report what is wrong with it. */
@@ -112,13 +140,13 @@ export class ReplacedFiles {
     { offers, merging }: UpstreamIndexSupport,
     list: RecordedFile,
     names: ReadonlySet<string>,
-  ): AsyncGenerator<[string, PromisedHashes | undefined], void, undefined> {
+  ): AsyncGenerator<FileInList, void, undefined> {
     if (!offers) return
     try {
       const bytes = await this.#parts.blobs.open(list, scope)
       // Reading a name costs a fraction of reading the entry.
       const isHeld = (entry: Uint8Array) => !merging || names.has(merging.entries.nameOf(entry))
-      for await (const { path, promised } of filesInList(offers, list.path, bytes, isHeld)) yield [path, promised]
+      yield* filesInList(offers, list.path, bytes, isHeld)
     } catch (error) {
       if (error instanceof RegistryError && error.kind === 'unavailable') throw error
     }
@@ -164,6 +192,12 @@ function contradiction(
   )
   const differs = sums.some(([name, sum]) => actual[name] !== undefined && actual[name] !== sum)
   return differs ? { digest, promised: Object.fromEntries(sums) } : undefined
+}
+
+async function hashOf(bytes: AsyncIterable<Uint8Array>, name: string): Promise<string> {
+  const hash = createHash(name)
+  for await (const chunk of bytes) hash.update(chunk)
+  return hash.digest('hex')
 }
 
 function commonStart(one: string, other: string): string {

@@ -6,7 +6,7 @@ import { copiedChunks } from '../../runtime/chunks.js'
 import { type Packing, Unpacking } from '../../runtime/unpacking.js'
 
 /** From the least effort to the most. */
-const FORMS = ['gz', '', 'zst', 'xz'] as const
+const FORMS = ['gz', '', 'zst', 'xz', 'bz2'] as const
 type Form = (typeof FORMS)[number]
 
 /** undefined: none can be unpacked here. */
@@ -20,7 +20,7 @@ export async function* unpackList(path: string, bytes: Bytes): AsyncGenerator<Ui
 
 /** Unpacks gzip, xz, zstd or bzip2, as the ending of the name says. Anything else passes as it is. */
 export function unpackStream(name: string, packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  const form = name.endsWith('.bz2') ? 'bz2' : formOf(name)
+  const form = formOf(name)
   if (!form) return packed
   return form === 'gz' ? gunzip(packed) : unpackInThread(form, packed)
 }

@@ -17,7 +17,7 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../format/format.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../../format/repository.js'
 import { IndexCache } from '../../http/index-cache.js'
-import { oddCharacterError, withOddCharactersMasked } from '../../http/path.js'
+import { refusalOfPath, withOddCharactersMasked, withSegmentsResolved } from '../../http/path.js'
 import type { Reply } from '../../http/reply.js'
 import { type HttpRequest, isRead } from '../../http/request.js'
 import { cacheShares } from '../../runtime/cache-memory.js'
@@ -238,7 +238,7 @@ export class Registry {
   /** A caller who may not see the repository gets the same reply as if it did not exist. */
   async #answer(request: HttpRequest, sent: RepositoryAddress): Promise<Reply> {
     const { access, primary } = this.#options
-    const address = this.#withOddNames(request, sent)
+    const address = this.#withOddPath(request, sent)
     const named = this.#resolver.formatNamedBy(address)
     let principal = access.anonymous
     let answered: RequestTarget | undefined
@@ -260,7 +260,7 @@ export class Registry {
     } catch (error) {
       await this.#countRefusal(error, address, isRead(request) ? answered : undefined)
       const explained = withExplanation(
-        answered || address === sent ? error : oddCharacterError(),
+        answered || address === sent ? error : (refusalOfPath(sent.rest) ?? error),
         request,
         address.key,
       )
@@ -268,11 +268,13 @@ export class Registry {
     }
   }
 
-  /** Applies `Format.readsOddNames`. */
-  #withOddNames(request: HttpRequest, address: RepositoryAddress): RepositoryAddress {
-    const rest = withOddCharactersMasked(address.rest)
-    const record = rest !== address.rest && isRead(request) && this.#options.metadata.repository(address.key)
-    return record && this.#resolver.format(record.format)?.readsOddNames ? { ...address, rest } : address
+  /** Applies `Format.readsOddNames` and `IndexSetSupport.hasRelativePaths`. */
+  #withOddPath(request: HttpRequest, address: RepositoryAddress): RepositoryAddress {
+    const [masked, resolved] = [withOddCharactersMasked(address.rest), withSegmentsResolved(address.rest)]
+    if ((masked === address.rest && resolved === address.rest) || !isRead(request)) return address
+    const format = this.#resolver.format(this.#options.metadata.repository(address.key)?.format ?? '')
+    const rest = format?.readsOddNames ? masked : format?.indexSets?.hasRelativePaths ? resolved : address.rest
+    return rest === address.rest ? address : { ...address, rest }
   }
 
   #targetOf(request: HttpRequest, address: RepositoryAddress): RequestTarget | undefined {

@@ -288,6 +288,44 @@ describe('Alpine repositories', () => {
     )
   })
 
+  it("an own package hides the upstream's only in its branch and architecture, also while it is blocked", async () => {
+    const places = ['v3.22/main/x86_64', 'v3.22/community/x86_64', 'v3.22/main/aarch64', 'v3.21/main/x86_64']
+    for (const place of places) {
+      const draft = { name: 'curl', arch: place.split('/')[2] ?? '' }
+      upstream.answer(`/base/${place}/APKINDEX.tar.gz`, bytes(apkIndex([apkStanza(draft)])))
+      upstream.answer(`/base/${place}/curl-1.0-r0.apk`, bytes(apkOf(draft)))
+    }
+    await remote('base')
+    const own = await fleet.repository('patches', 'alpine')
+    await fleet.repository('patched', 'alpine', { type: 'virtual', members: ['patches', 'base'] })
+    /** The places in which the upstream's package is listed, and can be downloaded. */
+    const offered = async () => {
+      const found: string[] = []
+      for (const place of places) {
+        const isListed = (await listed(`patched/${place}`)).some((one) => one.endsWith('curl-1.0-r0'))
+        assert.equal((await get(`patched/${place}/curl-1.0-r0.apk`)).status, isListed ? 200 : 404, place)
+        if (isListed) found.push(place)
+      }
+      return found
+    }
+    assert.deepEqual(await offered(), places)
+    await put('patches/v3.22/main', { name: 'curl', version: '0.9-r1' })
+    assert.deepEqual(await offered(), places.slice(2))
+    await put('patches/v3.22/main', { name: 'curl', version: '0.9-r2', arch: 'noarch' })
+    assert.deepEqual(await offered(), places.slice(3))
+    await ann('/repository/patches/v3.22/main/noarch/curl-0.9-r2.apk', { method: 'DELETE' })
+    assert.deepEqual(await offered(), places.slice(2))
+    await fleet.repository('patches', 'alpine', {
+      ...own,
+      rules: { ...NONE, blocked: [{ name: 'curl', reason: 'Bad' }] },
+    })
+    assert.deepEqual(await offered(), places.slice(2))
+    await put('patches/tools', { name: 'curl', version: '0.9-r3' })
+    assert.deepEqual(await offered(), ['v3.22/main/aarch64'])
+    assert.equal((await get('patched/v3.21/main/aarch64/curl-0.9-r1.apk')).status, 404)
+    assert.ok(!upstream.asked.some(({ path }) => path.includes('curl-0.9')))
+  })
+
   it('a merged index lets no package of the upstream provide a local name, which apk would take for the newer one', async () => {
     const stanzas = [
       apkStanza({ name: 'fern' }, 'p:moss=99 cmd:moss=1\n'),

@@ -55,7 +55,9 @@ export function compare<Upstream extends ComparedUpstream>(comparison: Compariso
         for (const machine of mirrored) {
           const observed = await machine.take(step, upstream)
           const unexplained = differencesBetween(expected, observed).filter((line) => {
-            const explained = differences.filter(({ matches }) => matches.test(line))
+            const explained = differences.filter(
+              ({ matches, isOnlyVirtual }) => matches.test(line) && (!isOnlyVirtual || machine === mirrored.at(-1)),
+            )
             for (const difference of explained) seen.add(difference)
             return explained.length === 0
           })

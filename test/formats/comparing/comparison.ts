@@ -77,6 +77,8 @@ export interface ComparedRunOptions {
 export interface ExplainedDifference {
   /** Matches the lines of differences.ts that describe it. Keep it narrow. */
   matches: RegExp
+  /** Only the virtual repository may differ in this way. */
+  isOnlyVirtual?: true
   /** The page in admin/manual/clients/ that lists the difference under the heading "Differences from the upstream". */
   page: string
   /** Words from the reason that the page gives. */

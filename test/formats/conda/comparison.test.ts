@@ -1,7 +1,7 @@
 /** pixi, micromamba and conda install from a static channel, laid out as conda-index writes it, whose packages lie at a CDN. */
 import assert from 'node:assert/strict'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { program } from '../../clients/client.js'
 import { type BuiltConda, type CondaDraft, condaOf, repodataOf } from '../../support/conda-package.js'
 import { zstd } from '../../support/packing.js'
@@ -40,11 +40,7 @@ const RELEASE: ChannelDraft[] = [
   { name: 'app', build: '1', subdir: SUBDIR, index: { build_number: 1, depends: ['fern', 'epoch'] } },
 ]
 
-async function writeChannel({ folder }: StaticSite, drafts: readonly ChannelDraft[]): Promise<void> {
-  const put = async (path: string, content: Uint8Array | string) => {
-    await mkdir(dirname(join(folder, path)), { recursive: true })
-    await writeFile(join(folder, path), content)
-  }
+async function writeChannel({ put }: StaticSite, drafts: readonly ChannelDraft[]): Promise<void> {
   const builds = drafts.map((draft) => {
     const one = condaOf(draft)
     return { ...draft, ...one, record: { ...one.record, ...draft.patch } }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { redirectIfLate } from '../../../formats/conda/waiting.js'
+import { redirectIfLate } from '../../../formats/generic/waiting.js'
 import { UNANSWERED } from '../../../protocol/registry/kinds/silence.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 
 it('a client that waits for a conda index is redirected to the same address within 30 seconds', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] })
-  const reply = redirectIfLate({ query: 'a=b' }, new Promise(() => undefined))
+  const reply = redirectIfLate({ query: 'a=b' }, new Promise<never>(() => undefined))
   t.mock.timers.tick(29_000)
   const { status, headers } = await reply
   assert.deepEqual([status, headers.location, headers['cache-control']], [307, '?a=b&waited=1', 'no-store'])

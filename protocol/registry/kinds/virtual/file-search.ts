@@ -42,13 +42,16 @@ export async function searchFile<T extends FileRecord | Arrival>(
   for (const member of choice.remote) {
     const name = member.upstream ? member.upstream.packageOf(path) : path
     if (name === undefined) continue
-    if (await choice.isTaken(name)) return undefined
+    const isTaken = async (one: string) =>
+      (await choice.isTaken(one)) &&
+      !(one === name && !(await choice.isHidden(one)) && (await sets?.isListedBesideOwn(member.whole ?? member, path)))
+    if (await isTaken(name)) continue
     const isLast = member === choice.remote.at(-1)
     const file = await (sets && !isLast ? unlessListedLater(sets, member, path, find(member)) : find(member))
     const identity = file && (await member.upstream?.identify?.(file, path))
     // An earlier upstream that lacks the file today may have it tomorrow.
     const isSettled = member === choice.remote[0] && !isIndexFile(file)
-    if (file && (await choice.isTaken(identity?.package ?? name))) return undefined
+    if (file && (await isTaken(identity?.package ?? name))) return undefined
     if (file) {
       const named = new Set([name, identity?.package ?? name, ...(grammar?.mentioned?.(path) ?? [])])
       const names = [...named].flatMap((one) => (isIndexSet(one) ? [] : choice.namesAround(one)))

@@ -3,8 +3,8 @@
  * are kept as hashes of four bytes, so about one answer in 100,000 is a wrong "yes" for a large list. A "no" is always right.
  */
 import { LRUCache } from 'lru-cache'
-import type { PromisedHashes, RecordedFile } from '../../../contract/records/files.js'
-import { isListOfFiles, type OfferSupport } from '../../../format/index-set.js'
+import type { RecordedFile } from '../../../contract/records/files.js'
+import { type FileInList, isListOfFiles, type OfferSupport } from '../../../format/index-set.js'
 import type { Repository } from '../../../format/repository.js'
 import type { Bytes } from '../../../runtime/bytes.js'
 import { hash32 } from '../../../runtime/hash32.js'
@@ -22,7 +22,7 @@ export function listsOfFiles(offers: OfferSupport, files: readonly RecordedFile[
   const forms = new Map<string, RecordedFile[]>()
   for (const file of files) {
     if (!isListOfFiles(offers, file.path)) continue
-    const name = file.path.replace(/\.(?:gz|xz|zst)$/, '')
+    const name = file.path.replace(/\.(?:gz|xz|zst|bz2)$/, '')
     forms.set(name, [...(forms.get(name) ?? []), file])
   }
   return [...forms.values()].flatMap((same) => easiestForm(same) ?? [])
@@ -34,7 +34,7 @@ export async function* filesInList(
   list: string,
   bytes: Bytes,
   isWanted: (entry: Uint8Array) => boolean = () => true,
-): AsyncGenerator<{ path: string; promised?: PromisedHashes }, void, undefined> {
+): AsyncGenerator<FileInList, void, undefined> {
   for await (const entries of entriesOfList(list, bytes, offers.entries))
     for (const entry of entries) {
       if (pace.isDue) await pace.rest()

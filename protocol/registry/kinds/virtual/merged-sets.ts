@@ -101,6 +101,19 @@ export class MergedSets {
     return false
   }
 
+  /** Whether the indexes list this file of a member although its name is taken, because the own package is for other clients. */
+  async isListedBesideOwn(member: SingleRepository, path: string): Promise<boolean> {
+    const { support, files, generations } = this.#parts
+    const { offers, merging } = support
+    if (!offers || !merging?.isForClientsOf) return false
+    for await (const { package: set } of generations()) {
+      const isListedBy = (one: SingleRepository) => files.has(one, offers, set, path)
+      if (merging.isForClientsOf(set, path) && (await isListedBy(this.#indexes)) && (await isListedBy(member)))
+        return true
+    }
+    return false
+  }
+
   /** Without its set, a list that is read before any document would be the upstream's own, which lacks the local packages. */
   async #buildForList(path: string): Promise<void> {
     const { support } = this.#parts
