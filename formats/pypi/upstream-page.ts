@@ -115,6 +115,17 @@ function isEmptyList(name: string, page: string): boolean {
   return !/<script/i.test(page) && text.split(/\s+/).every((word) => word === '' || normalName(word) === name)
 }
 
+/** The names of the distributions that a page of any projects links to. */
+export function distributionsOn(document: Uint8Array, address: URL): string[] {
+  const files: string[] = []
+  for (const tag of htmlTags(new TextDecoder().decode(document), TAGS)) {
+    checkCount(files)
+    const [link] = (tag.name === 'a' && htmlLink(tag, address)) || []
+    if (link && DISTRIBUTION.test(link.file)) files.push(link.file)
+  }
+  return files
+}
+
 function htmlLink({ attributes }: HtmlTag, base: URL): [PageLink] | undefined {
   const href = attributes.get('href')
   const url = linkFrom(base, href)

@@ -6,6 +6,7 @@
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
+import { flatPageWith, namesPage } from './flat-page.js'
 import { checkName, normalName } from './name.js'
 import { readProjectPage } from './project-page.reader.js'
 
@@ -21,9 +22,11 @@ export const upstream: UpstreamProtocol = {
   listing: {
     /** The upstream URL is the value of pip's --index-url. If it has no path, /simple/ is added. */
     ask: (name, { pathname }) =>
-      isName(name)
+      isName(name) && !namesPage(pathname)
         ? { path: `${pathname === '/' ? 'simple/' : ''}${encodePath(name)}/`, headers: { accept: ACCEPT } }
         : undefined,
+    askInstead: async (name, source, maxAgeSeconds) =>
+      isName(name) ? flatPageWith(name, source, maxAgeSeconds) : undefined,
     parse: (name, document, { url }) => readProjectPage(document, { name, url }, { client: 'upstreams' }),
     withdraws: true,
     packageOf: (path) => {

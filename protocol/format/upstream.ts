@@ -33,6 +33,15 @@ export interface UpstreamProtocol {
     locate?(upstream: Pick<DocumentSource, 'base' | 'read'>, name?: string, maxAgeSeconds?: number): Promise<URL>
     /** The request for the upstream's document about a package. The path may be an absolute URL. */
     ask(name: string, upstream: URL): DocumentRequest | undefined
+    /**
+     * The document to read if that of `ask` does not exist, such as a page about all packages. `maxAgeSeconds`: the repository's time to live.
+     * It has no effect with `askMore`. Throws `upstream` or `invalid`. Default: the upstream lacks the package.
+     */
+    askInstead?(
+      name: string,
+      upstream: Pick<DocumentSource, 'base' | 'read'>,
+      maxAgeSeconds?: number,
+    ): Promise<DocumentRequest | undefined>
     /** Further documents with versions of the package. Any document may then be absent, and `parse` reads each. Default: none. */
     askMore?(name: string, upstream: URL): DocumentRequest[]
     /** With `askMore`: whether a listing with this `meta` lacks what `parse` records today, so that unchanged documents are read again. */

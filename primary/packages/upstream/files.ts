@@ -126,7 +126,9 @@ export class UpstreamFiles {
     // A file with a listed hash and size is judged by those, whatever its label.
     const hasHash = (owner.promised?.sha256 ?? source?.gitId) !== undefined
     const isAsListed = hasHash && listedSize !== undefined && (isGzipped || (contentLengthOf(reply) ?? size) === size)
-    const mayBePage = isAsListed || site?.kindOf(wanted.path) === 'page'
+    // Some servers label every type that they do not know as a page. A checksum from the listing tells.
+    const isPromised = listedSize === undefined && Object.keys(owner.promised ?? {}).length > 0
+    const mayBePage = isAsListed || isPromised || site?.kindOf(wanted.path) === 'page'
     const refusal = refusalOf(reply, source?.path ?? wanted.path, size, this.#parts.maxFileBytes, mayBePage)
     if (refusal) {
       reply.cancel()

@@ -14,6 +14,7 @@ import {
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import type {
+  DocumentRequest,
   DocumentSource,
   FindRecordedEntry,
   UpstreamListing,
@@ -96,6 +97,8 @@ export interface NewDocument {
   headers: Record<string, string> | undefined
   /** The blob of the listing that was recorded last. */
   before: StoredBlob | undefined
+  /** The document is that of `askInstead`, so its validators say nothing about the package's own. */
+  isInstead?: true
 }
 
 /** Requests the document about a name. Returns the answer to the check if there is no new document. */
@@ -106,17 +109,24 @@ export async function requestDocument(
 ): Promise<NewDocument | OriginCheck> {
   const { repository, listing, base, source } = check
   const question = listing.ask(name, (await blamingUpstream(base, () => listing.locate?.(source, name))) ?? base)
-  if (!question) return { known: false, stale: false }
+  if (!question && !listing.askInstead) return { known: false, stale: false }
   const { blob: before } = (await metadata.listing(repository.scope, name)) ?? {}
-  const validator = conditionalHeaders(before && (await check.before()))
-  const reply = await check.get(question.path, { 'accept-encoding': 'gzip', ...question.headers, ...validator })
-  if (reply.status === 304 || GONE.has(reply.status)) {
+  // A package that disappeared from the upstream stays available here, for builds that depend on it.
+  const unchanged = { known: before !== undefined, stale: false, ageSeconds: 0 }
+  const request = async ({ path, headers }: DocumentRequest, validator = {}) => {
+    const reply = await check.get(path, { 'accept-encoding': 'gzip', ...headers, ...validator })
+    if (reply.status !== 304 && !GONE.has(reply.status)) {
+      requireFound(reply)
+      return { reply, headers, before }
+    }
     reply.cancel()
-    // A package that disappeared from the upstream stays available here, for builds that depend on it.
-    return { known: before !== undefined, stale: false, ageSeconds: 0 }
+    return reply.status === 304 ? unchanged : undefined
   }
-  requireFound(reply)
-  return { reply, headers: question.headers, before }
+  const own = question && (await request(question, conditionalHeaders(before && (await check.before()))))
+  if (own) return own
+  const other = await blamingUpstream(base, () => listing.askInstead?.(name, source, repository.metadataTtlSeconds))
+  const found = other && (await request(other))
+  return found && 'reply' in found ? { ...found, isInstead: true } : unchanged
 }
 
 export async function checkListing(check: ListingCheck, parts: PackageListingParts): Promise<OriginCheck> {
@@ -129,7 +139,10 @@ export async function checkListing(check: ListingCheck, parts: PackageListingPar
   if (!parsed) return { known: before !== undefined, stale: false, ageSeconds: 0 }
   await recordListing(check, parsed, found, parts)
   const urls = check.elsewhere(parsed.urls)
-  const remembered = { ...validators(repository, reply), ...(parsed.isUnconditional && NO_VALIDATORS) }
+  const remembered = {
+    ...validators(repository, reply),
+    ...((parsed.isUnconditional || found.isInstead) && NO_VALIDATORS),
+  }
   await parts.documents.put(repository.scope, name, { ...remembered, urls })
   return { known: true, stale: false, ageSeconds: 0 }
 }

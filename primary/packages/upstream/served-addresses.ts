@@ -48,6 +48,8 @@ export class ServedAddresses {
   }
 
   async note(repository: RepositoryRecord, base: URL, address: ServedAddress): Promise<void> {
+    // The front page of a private upstream may be open to everybody. It counts only if it was requested as a listing.
+    if (address.url.href === base.href && address.headers.accept === undefined) return
     const { documents, nowMs } = this.#parts
     const lately = await this.#lately(repository, base)
     const before = lately.addresses

@@ -1,9 +1,10 @@
-/** pip and uv install from stand-ins for indexes in JSON (PEP 691) and HTML (PEP 503). */
+/** pip and uv install from stand-ins for indexes in JSON (PEP 691) and HTML (PEP 503), and from flat pages of wheels. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { metadataOf, type Project, sdist, type Upload, wheel } from '../../support/python-package.js'
 import { type Answer, bytes, scriptedUpstream, status, tagged } from '../../support/upstream.js'
 import { compare } from '../comparing/compare.js'
+import type { ComparedMachine } from '../comparing/comparison.js'
 import { installer, PIP, UV, withoutFolders, writeProject } from './installer-commands.js'
 
 const LISTING = { isListing: true } as const
@@ -88,7 +89,7 @@ compare({
     release('source-only', sdist(of('source-only', '1.0', { requires: ['leaf'] }), { more: 'raise SystemExit(1)\n' }))
     asHtml('torchy', wheel(of('torchy', '2.1.0+cpu')), 'sha256')
     asHtml('by-sha384', wheel(of('by-sha384', '1.0')), 'sha384')
-    asHtml('mislabelled', wheel(of('mislabelled', '1.0')), 'md5')
+    asHtml('mislabelled', wheel(of('mislabelled', '1.0')), 'md5', { 'content-type': 'text/html' })
     return index
   },
   steps: [
@@ -149,3 +150,44 @@ compare({
     { matches: /^(?:exit code|output) of `pip download torchy/, page: 'pypi.md', says: 'is refused with 409' },
   ],
 })
+
+/** At the upstream, the page is the value of --find-links. Cairn serves it as an index. */
+function fromFlatPage(machine: ComparedMachine, line: string): Promise<string> {
+  return installer(machine, machine.isDirect ? `${line} --no-index --find-links ${machine.url}` : line)
+}
+
+for (const path of ['', 'wheels/', 'whl/torch-2.1.0+cpu.html'])
+  compare({
+    format: 'pypi',
+    title: `pip and uv at the flat page /${path}`,
+    clients: [PIP, UV],
+    upstream: async () => {
+      const site = await scriptedUpstream(status(path.endsWith('.html') ? 403 : 404))
+      const links = ['<a href="?C=N;O=D">Name</a>', '<a href="README.txt">README.txt</a>']
+      const release = (project: Project) => {
+        const { file, bytes: content } = wheel(project)
+        site.answer(new URL(`cpu/${encodeURIComponent(file)}`, site.url + path).pathname, bytes(content))
+        links.push(`<a href="cpu/${encodeURIComponent(file)}">${file.slice(0, 10)}..&gt;</a>`)
+        site.answer(`/${path}`, page(links))
+      }
+      release(of('torchy', '2.1.0+cpu'))
+      release(of('torchy-Scatter', '1.0', { requires: ['torchy'] }))
+      return { ...site, url: site.url + path, release }
+    },
+    steps: [
+      {
+        title: 'uv installs projects whose names begin alike',
+        run: async (machine) => void (await fromFlatPage(machine, 'uv pip install --target uv-site torchy-scatter')),
+        files: ['uv-site'],
+      },
+      {
+        title: 'pip installs a release and a new project',
+        change: ({ release }) => {
+          release(of('torchy', '2.2.0+cpu'))
+          release(of('newcomer', '1.0', { requires: ['torchy'] }))
+        },
+        run: async (machine) => void (await fromFlatPage(machine, 'pip install --no-compile --target site newcomer')),
+        files: ['site'],
+      },
+    ],
+  })

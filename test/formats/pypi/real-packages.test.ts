@@ -66,7 +66,7 @@ async function lock(machine: ComparedMachine, pins: string[]): Promise<void> {
   const given = pins.map((pin) => `{ name = "${pin.split('==')[0]}" }`)
   const settings = `[tool.uv]\nbuild-constraint-dependencies = ["setuptools<0"]\ndependency-metadata = [${given}]\n`
   await writeProject(machine, pins, settings)
-  await installer(machine, 'uv lock', { variables: { ...variables, UV_NO_BUILD: '0' } })
+  await installer(machine, 'uv lock', { variables: { ...variables, UV_NO_BUILD: '0', UV_HTTP_TIMEOUT: '300' } })
   await withoutFolders(machine)
 }
 

@@ -149,6 +149,24 @@ describe('Python projects from an upstream', () => {
     await bucket.close()
   })
 
+  it('a front page that is open to everybody does not hide that the upstream refuses its projects', async () => {
+    upstream.answer('/', bytes(Buffer.from('<html>Welcome</html>')))
+    upstream.answer(PAGE, bytes(Buffer.from(`<a href="${wheelName(left)}">x</a>`)))
+    await page()
+    assert.equal((await get('simple/absent/')).status, 404)
+    for (const path of [PAGE, '/simple/private/']) upstream.answer(path, status(403))
+    assert.equal((await get('simple/private/')).status, 502)
+  })
+
+  it('the root of an index at simple/, which lists all projects, is never read', async () => {
+    await fleet.repository('index', 'pypi', { type: 'remote', upstream: `${upstream.url}simple/` })
+    assert.equal((await get('simple/absent/', { key: 'index' })).status, 404)
+    assert.deepEqual(
+      upstream.asked.map(({ path }) => path),
+      ['/simple/absent/'],
+    )
+  })
+
   it('relative links are resolved at the address that a page moved to', async () => {
     const file = wheel(left)
     upstream.answer(PAGE, status(301, { location: '/moved/here/' }))
