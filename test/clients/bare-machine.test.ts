@@ -26,12 +26,12 @@ const RELAY = `const net = require('net'), [socket, port] = process.argv.slice(1
 const PROJECTS = `
   export PATH=~/.local/bin:~/.cargo/bin:$PATH
   . ~/.profile
-  cairn connect --yes --repository npm --repository pypi >&2
+  cairn connect --yes --repository npm-local --repository pypi-local >&2
   mkdir web && cd web && npm init -y >&2 && npm install --no-audit moss >&2
   node -p "process.version + ' ' + require('moss/package.json').name"
   cd && uv venv -q --managed-python && uv pip install -q moss
   .venv/bin/python -c "import importlib.metadata as m, sys; print(sys.version[:4], m.distribution('moss').name)"
-  cargo new -q --lib --vcs none tool && cd tool && cargo add -q moss --registry cargo && cargo build -q
+  cargo new -q --lib --vcs none tool && cd tool && cargo add -q moss --registry cargo-local && cargo build -q
   cargo tree --prefix none | cut -d ' ' -f 1`
 
 const skip = machinesMissing() || missing(RUSTUP).skip || missing(UV).skip
@@ -58,10 +58,10 @@ describe('a machine that reaches only a node', { skip }, () => {
       })
     }
     for (const format of ['npm', 'pypi', 'cargo']) {
-      await create({ key: format, format })
+      await create({ key: `${format}-local`, format })
       const send = (path: string, { headers = {}, ...request } = {}) =>
         fetch(fleet.primaryUrl + path, { ...request, headers: { ...headers, authorization: fleet.admin } })
-      await plant(send, `/repository/${format}`, format, 'moss')
+      await plant(send, `/repository/${format}-local`, format, 'moss')
     }
     await releaseToolchains()
     await fleet.settled()
@@ -112,7 +112,7 @@ describe('a machine that reaches only a node', { skip }, () => {
     // uv's own list has the checksums of the real builds.
     await writeFile(join(machine.home, 'pythons.json'), pythons)
     const bare = `export PATH='${at('bin')}' UV_PYTHON_DOWNLOADS_JSON_URL=~/pythons.json; unset RUSTUP_HOME\n`
-    await machine.paste(`${bare}! command -v node python3 cargo rustup uv\n${lines}`)
+    await machine.paste(`${bare}if command -v node python3 cargo rustup uv; then exit 1; fi\n${lines}`)
     const built = await machine.paste(bare + PROJECTS.replace('--yes', '--yes --anonymous'))
     assert.deepEqual(built.split('\n'), [`${process.version} moss`, '3.13 moss', 'tool', 'moss'])
   }

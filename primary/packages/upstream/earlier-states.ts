@@ -5,7 +5,7 @@
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import { asEarlierState, earlierStates } from '../../../protocol/format/moving-paths.js'
+import { EARLIER_VERSIONS, earlierStates, pathOfState } from '../../../protocol/format/moving-paths.js'
 import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 
@@ -22,16 +22,18 @@ export async function stepsToKeep(
   now: string,
 ): Promise<Step[]> {
   const { scope } = repository
-  const { package: name, version: _, publishedAt, number: _number, ...file } = held
-  const { version, path } = asEarlierState(held)
+  const { package: name, version: _version, publishedAt, number: _number, ...file } = held
   const meta = (await metadata.version(scope, name, ''))?.meta ?? ''
   const earlier = await earlierStates({ files: (page) => metadata.files(scope, page) }, held.path)
-  const others = earlier.filter((state) => state.path !== path)
   const nowMs = Date.parse(now)
-  const unneeded = unneededStates([...others, held], longestWaitMs(metadata, repository, nowMs), nowMs)
+  const unneeded = unneededStates([...earlier, held], longestWaitMs(metadata, repository, nowMs), nowMs)
+  const free = EARLIER_VERSIONS.find((one) => !earlier.some((state) => state.version === one))
+  // If dates jump about so that every state seems needed, the newest of them gives way.
+  const version = unneeded[0]?.version ?? free ?? earlier.at(-1)?.version ?? ''
+  const files = [{ ...file, path: pathOfState(held.path, version) }]
   return [
-    { kind: 'publish', manifest: { package: name, version, files: [{ ...file, path }], meta, publishedAt } },
-    ...unneeded.map((state): Step => ({ kind: 'remove', package: name, version: state.version })),
+    { kind: 'publish', manifest: { package: name, version, files, meta, publishedAt } },
+    ...unneeded.slice(1).map((state): Step => ({ kind: 'remove', package: name, version: state.version })),
   ]
 }
 

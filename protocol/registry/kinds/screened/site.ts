@@ -71,9 +71,8 @@ export class ScreenedSite extends ScreenedRepository {
   }
 
   async #blocks(file: FileRecord): Promise<boolean> {
-    if (await this.rules.blocks(file)) return true
-    const refusal = await this.#parts.elsewhere?.onBytes(this.record.scope, file)
-    return (refusal ?? (await this.#refusalOfAddress(file.package))) !== undefined
+    const refusal = (await this.#refusalOfAddress(file.package)) ?? (await this.#refusalOfState(file.package, file))
+    return refusal !== undefined && (refusal.rule !== 'cooldown' || refusal.isFrozen === true)
   }
 
   async #refusalOfAddress(path: string): Promise<VersionRefusal | undefined> {

@@ -1,5 +1,6 @@
 /** Releases of Node, Python and Rust at a stand-in, in the layouts that their installers read. Their programs are small scripts. */
-import { type Entry, tgz } from '../../../support/tar-writer.js'
+import { execFileSync } from 'node:child_process'
+import { type Entry, tar, tgz } from '../../../support/tar-writer.js'
 import { daysAgo, type SiteStandIn } from './stand-in.js'
 
 export const NODE_PLATFORM = `linux-${process.arch}`
@@ -23,8 +24,10 @@ export function releaseNode(site: SiteStandIn, version: string, days: number, ar
   const top = `node-v${version}-${NODE_PLATFORM}`
   const programs = [script(`${top}/bin/node`, `v${version}`), script(`${top}/bin/npm`, '11.0.0')]
   const headers = `node-v${version}/include/node`
+  const build = [...folders(top, `${top}/bin`), ...programs]
   const files = {
-    [`${top}.tar.gz`]: archive ?? tgz([...folders(top, `${top}/bin`), ...programs]),
+    [`${top}.tar.gz`]: archive ?? tgz(build),
+    ...(!archive && { [`${top}.tar.xz`]: execFileSync('xz', { input: tar(build) }) }),
     [`node-v${version}-darwin-arm64.tar.gz`]: tgz([script('bin/node', `v${version} for macOS`)]),
     [`node-v${version}-headers.tar.gz`]: tgz([{ name: `${headers}/node.h`, content: `// ${version}\n` }]),
   }
@@ -102,7 +105,8 @@ export function releaseRust(site: SiteStandIn, version: string, days: number, { 
       ({ pkg }) =>
         `[[pkg.rust.target.${RUST_HOST}.${isOptional(pkg) ? 'extensions' : 'components'}]]\npkg = "${pkg}"\ntarget = "${RUST_HOST}"\n`,
     ),
-    `[renames.rustfmt]\nto = "rustfmt-preview"\n[profiles]\nminimal = ${minimal}\ndefault = ${minimal}\n`,
+    archives ? '' : '[renames.rustfmt]\nto = "rustfmt-preview"\n',
+    `[profiles]\nminimal = ${minimal}\ndefault = ${minimal}\n`,
   ].join('')
   for (const channel of ['stable', version])
     site.putWithSum(`dist/channel-rust-${channel}.toml`, manifest, { daysAgo: days })

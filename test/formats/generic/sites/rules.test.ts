@@ -99,6 +99,35 @@ describe('download sites under rules', () => {
     )
   })
 
+  it('a node that never had the last reviewed bytes gets them while newer ones are in quarantine', async () => {
+    const { site, read, update } = await mirrors.mirror({ moving_paths: 'tool' })
+    site.put('tool', 'reviewed elsewhere')
+    await read('tool', 'primary')
+    await update({ quarantine_new_versions: true })
+    site.put('tool', 'unreviewed')
+    assert.deepEqual(
+      [await read('tool', 'primary'), await read('tool')],
+      ['200 reviewed elsewhere', '200 reviewed elsewhere'],
+    )
+  })
+
+  it('a path that changes all the time leaves no trail of records', async () => {
+    const { site, read, key } = await mirrors.mirror({ page_paths: 'index' })
+    for (let state = 0; state < 5; state++) {
+      site.put('index', String(state))
+      await read('index', 'primary')
+    }
+    assert.deepEqual((await read('?recursive&format=json', 'primary')).match(/(?<="path":")index[^"]*/g), [
+      'index',
+      'index/@earlier-1',
+    ])
+    assert.equal(await read('index/@earlier-1'), '200 3')
+    assert.deepEqual(
+      ((await mirrors.fleet.api('GET', `/api/v1/repositories/${key}/removed`)) as { items: unknown[] }).items,
+      [],
+    )
+  })
+
   it('Node’s indexes leave out young and blocked releases, also at a new mirror', async () => {
     const { site, read, update } = await mirrors.mirror(
       { preset: 'node' },
