@@ -1,6 +1,10 @@
 /** Every built-in format has a kit, with all the parts that the format's members call for. A failure says what to add. */
+
 import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, it } from 'node:test'
+import { packageRoot } from '../../deploy/root.js'
 import { formats, isBuiltIn } from '../../formats/index.js'
 import type { Format } from '../../protocol/format/format.js'
 import { readersFor } from '../../protocol/format/lock-file.js'
@@ -26,6 +30,13 @@ describe('the kits of the formats', () => {
       // This throws if a route lacks a parameter.
       requestsFor(format)
     })
+
+  it('each format that can mirror is compared with an upstream', () => {
+    const hasComparison = (name: string) =>
+      existsSync(join(packageRoot(), 'test', 'formats', name, 'comparison.test.ts'))
+    const lacking = BUILT_IN.filter(({ name, upstream }) => upstream && !hasComparison(name)).map(({ name }) => name)
+    assert.deepEqual(lacking, [], `Write test/formats/${lacking[0]}/comparison.test.ts: see test/README.md`)
+  })
 
   it('a format without a kit is told which file to write', () =>
     assert.throws(() => kitOf('moss'), /Write test\/formats\/moss\/kit\.ts, .* list it in test\/formats\/kits\.ts/))

@@ -82,6 +82,8 @@ compare({
 
 const rustup = (version: string, ...args: string[]) => ({
   files: ['../home/rustup/toolchains', '../home/rustup/update-hashes'],
+  // These list the components in the order in which their downloads have ended.
+  unsteady: /rustlib\/(?:components|multirust-config\.toml)$/,
   run: async (machine: ComparedMachine, site: SiteStandIn) => {
     const variables = { ...(await setUp(machine, 'rustup', site)), RUSTUP_HOME: join(machine.home, 'rustup') }
     await machine.run(RUSTUP, [...args, 'stable', '--no-self-update'], { variables, isListing: true })
