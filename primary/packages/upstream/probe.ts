@@ -40,6 +40,8 @@ type ProbeVerdict = Omit<ProbeResult, 'status'>
 const HEAD_BYTES = 256 * 1024
 /** This much of gzip unpacks to at most 8 MiB. */
 const PACKED_HEAD_BYTES = 8 * 1024
+/** A server of another protocol version may take a document's name for a query that it does not know. The next document then decides. */
+const UNKNOWN_QUERY = new Set([400, 406])
 const SAMPLE_BYTES = 16 * 1024 * 1024
 
 /** Throws if the upstream does not answer. */
@@ -123,7 +125,7 @@ async function documentsInUse(
 async function readEntry(
   { requests }: UpstreamProbeParts,
   repository: RepositoryRecord,
-  { pattern, query }: NonNullable<UpstreamProbe['entry']>,
+  { paths, pattern, query }: NonNullable<UpstreamProbe['entry']>,
   path: string,
 ): Promise<number> {
   const reply = await requests.get(repository, {
@@ -132,6 +134,10 @@ async function readEntry(
     headers: { 'accept-encoding': 'identity', ...query?.headers },
     ...(query && { body: Buffer.from(query.body) }),
   })
+  if (UNKNOWN_QUERY.has(reply.status) && path !== paths.at(-1)) {
+    reply.cancel()
+    return reply.status
+  }
   if (isAbsent(reply)) return reply.status
   // Some servers compress whatever they are asked for. Others call a file that ends in .gz encoded.
   const isEncoded = codingOf(reply) === 'gzip'

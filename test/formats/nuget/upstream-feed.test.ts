@@ -157,7 +157,6 @@ describe('a NuGet upstream of version 2', () => {
       })
       return JSON.stringify(await real.api('POST', `/api/v1/upstreams/${key}/check`))
     }
-    for (const one of [upstream, plain]) one.answer(`${new URL(one.url).pathname}index.json`, status(404))
     assert.match(await check('choco', upstream.url), /Cairn can read its \$metadata/)
     assert.match(await check('plain', plain.url), /Cairn can read its \$metadata/)
     assert.equal((await fetch(`${real.primaryUrl}/repository/plain/v2/package/git/1.0`)).status, 200)
