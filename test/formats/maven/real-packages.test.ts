@@ -15,7 +15,10 @@ compare({
   steps: [
     {
       title: 'it downloads the same files, with the same warnings',
-      async run(machine) {
+      async run(machine, upstream) {
+        // Some POMs name the upstream's address, which only the first machine would mask.
+        const address = upstream.url.slice(0, -1)
+        for (const spelling of [address, address.replace(/^https?:\/\//, '')]) machine.mask(spelling, '<registry>')
         const { code } = await copyWithMaven(machine, REAL_PACKAGES, { isTransitive: false })
         if (code === 0) assert.equal((await readdir(join(machine.project, 'out'))).length, REAL_PACKAGES.length)
       },
