@@ -161,7 +161,7 @@ async function fetchWithGradle(machine: ComparedMachine, folder: string, newest:
   await assertCopied(machine, `leaf-${newest}.jar`, newest)
 }
 
-compare({
+compare<MavenSite & { folder: string }>({
   format: 'maven',
   title: 'Gradle',
   clients: [GRADLE],
