@@ -54,7 +54,7 @@ const INSTALLED = {
   'old wheels, and projects with hundreds of releases or invalid ones': `
     pytz==2014.9 six==1.8.0 python-dateutil==2.4.2 setuptools==18.0 boto3==1.4.0 s3transfer==0.1.10 jmespath==0.9.0 idna==2.1
     chardet==2.3.0 certifi==2015.04.28 pyparsing==2.0.3 colorama==0.3.7 click==3.3 pyasn1==0.1.9 rsa==3.4.2 tqdm==4.8.4 decorator==4.0.10
-    enum34==1.1.6 ipaddress==1.0.16 mock==2.0.0 pbr==1.10.0 funcsigs==1.0.2 joblib==0.10.0 paramiko==1.16.0 hypothesis==6.0.0
+    enum34==1.1.6 ipaddress==1.0.21 mock==2.0.0 pbr==1.10.0 funcsigs==1.0.2 joblib==0.10.0 paramiko==1.16.0 hypothesis==6.0.0
     sentry-sdk==0.10.0`,
 }
 
