@@ -7,8 +7,8 @@ export const CARGO = program('cargo')
 export async function cargo(machine: ComparedMachine, line: string, options: ComparedRunOptions = {}): Promise<string> {
   const config = `[registries.up]\nindex = "sparse+${machine.url}"\n[source.crates-io]\nreplace-with = "up"\n`
   await machine.write({ '../home/.cargo/config.toml': config })
-  // Lines of progress come in any order, and count as warnings if a crate has "error" in its name.
-  const unsteady = /^ *(?:Downloaded|Vendoring) .*$/gm
+  // Progress, and links that cargo prints only for its default registry, would count as warnings if a crate has "error" in its name.
+  const unsteady = /^ *(?:Downloaded|Vendoring) .*$|^[\w.]+: https:.*$/gm
   return (await machine.run(CARGO, line.split(' '), { unsteady, ...options })).output
 }
 
