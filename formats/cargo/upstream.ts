@@ -43,6 +43,13 @@ export const upstream: UpstreamProtocol = {
     packageOf,
   },
   locateElsewhere: afterMove,
+  // Registries have a crate at `crates/NAME/NAME-VERSION.crate`, or at `crates/NAME/VERSION/download`.
+  versionAt: ({ pathname }) => {
+    const found = /\/crates\/([\w-]{1,64})\/(?:\1-([^/]{1,200})\.crate|([^/]{1,200})\/download)$/.exec(
+      pathname.replaceAll('%2B', '+'),
+    )
+    return found ? { package: idOf(found[1] ?? ''), version: found[2] ?? found[3] ?? '' } : undefined
+  },
 }
 
 function packageOf(path: string): string | undefined {

@@ -3,9 +3,11 @@
  * that both are rendered by the same code. Files have the same paths as in hosted repositories.
  */
 
+import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
+import { parseFilename } from './filename.js'
 import { flatPageWith, namesPage } from './flat-page.js'
 import { checkName, normalName } from './name.js'
 import { readProjectPage } from './project-page.reader.js'
@@ -15,6 +17,7 @@ export const ACCEPT =
 
 export const upstream: UpstreamProtocol = {
   factsIn,
+  versionAt,
   whereToFind: '“pip install --help” names it as the default of --index-url',
   // The help shows the configured address, or pip's own.
   askClient: { command: 'python3', args: ['-m', 'pip', 'download', '--help'], address: /default:?\s+(https?:[^\s)]+)/ },
@@ -42,5 +45,16 @@ function isName(name: string): boolean {
     return normalName(name) === name
   } catch {
     return false
+  }
+}
+
+/** Only its folder tells a source archive of Python from that of any other project. */
+function versionAt({ pathname }: URL): VersionKey | undefined {
+  if (!pathname.endsWith('.whl') && !pathname.includes('/packages/')) return undefined
+  try {
+    const { name, version } = parseFilename(decodeURIComponent(pathname.slice(pathname.lastIndexOf('/') + 1)))
+    return { package: name, version }
+  } catch {
+    return undefined
   }
 }

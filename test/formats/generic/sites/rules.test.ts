@@ -218,6 +218,29 @@ describe('download sites under rules', () => {
     assert.equal(site.count('/evil/-/evil-1.0.1.tgz'), 0)
   })
 
+  const elsewhere: [format: string, blockedPath: string, allowedPath: string][] = [
+    ['pypi', 'packages/ab/cd/Evil_Lib-1.0.1-py3-none-any.whl', 'releases/evil-lib-1.0.1.tar.gz'],
+    ['pypi', 'packages/source/e/evil-lib/evil-lib-1.0.1.tar.gz', 'packages/ab/cd/evil_lib-1.0.2.tar.gz'],
+    ['npm', 'mirror/evil-lib/-/evil-lib-1.0.1.tgz', 'mirror/@other/evil-lib/-/evil-lib-1.0.1.tgz'],
+    ['cargo', 'crates/evil-lib/evil-lib-1.0.1.crate', 'crates/evil-lib/1.0.0/download'],
+  ]
+  for (const [format, blockedPath, allowedPath] of elsewhere)
+    it(`${blockedPath} is refused at any host if a repository of ${format} blocks that version`, async () => {
+      const [{ site, read }, index] = [await mirrors.mirror({}), await mirrors.site()]
+      const fields = {
+        format,
+        repo_type: 'remote',
+        upstream_url: index.url,
+        ...blocked({ name: 'evil-lib', versions: '1.0.1' }),
+      }
+      const { update } = await mirrors.repository(fields, index)
+      for (const path of [blockedPath, allowedPath]) site.put(path, path)
+      assert.match(await read(blockedPath), /^403 .*evil-lib@1\.0\.1 is blocked/)
+      assert.equal(await read(allowedPath), `200 ${allowedPath}`)
+      await update({ blocked: [] })
+      assert.equal(await read(blockedPath), `200 ${blockedPath}`)
+    })
+
   it('a snapshot keeps the state of a channel, with its checksum', async () => {
     const { site, read, key } = await mirrors.mirror({ preset: 'rustup' })
     const { fleet } = mirrors
