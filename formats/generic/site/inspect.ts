@@ -2,15 +2,28 @@
  * Looks at a file that has arrived from a download site, before it is recorded. Its checksums are verified. The companions of a moving file
  * are read now and recorded with it, so that a client never gets the checksum or the signature of other bytes.
  */
-import { type ArrivedSiteFile, isIndexKind, type SiteReader } from '../../../protocol/format/download-site.js'
+import {
+  type ArrivedSiteFile,
+  type DownloadSite,
+  isIndexKind,
+  type SiteReader,
+} from '../../../protocol/format/download-site.js'
 import { urlBelow } from '../../../protocol/format/upstream-url.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filesBeside } from '../../text/beside.js'
 import { requireSum, sumInText, sumOf } from './checksums.js'
-import { type ChecksumSource, fileNameOf, type PublishedSum } from './preset.js'
+import { type ChecksumSource, fileNameOf, type PublishedSum, type SitePreset } from './preset.js'
 import { queryOf, questionAt } from './question.js'
-import type { Site } from './site.js'
 import { parseState, type SiteState } from './state.js'
+
+/** What site.ts knows about the paths of its site. */
+interface InspectedSite extends Pick<DownloadSite, 'kindOf'> {
+  readonly preset: SitePreset
+  urlOf(path: string): URL | undefined
+  pathOf(url: URL): string | undefined
+  checksumsOf(path: string): readonly ChecksumSource[]
+  companionsOf(path: string): readonly string[]
+}
 
 type ReadDocument = (url: URL) => Promise<Buffer | undefined>
 
@@ -24,7 +37,7 @@ const TYPES: readonly [NonNullable<SiteState['type']>, RegExp][] = [
 ]
 const SIGNATURE = /^\.(?:asc|sig)$/
 
-export async function inspect(site: Site, file: ArrivedSiteFile, upstream: SiteReader): Promise<string> {
+export async function inspect(site: InspectedSite, file: ArrivedSiteFile, upstream: SiteReader): Promise<string> {
   const { path, query } = questionAt(file.path)
   const kind = site.kindOf(file.path)
   const sent = site.preset.checksumIn?.(file.headers)
@@ -83,7 +96,7 @@ async function companionsOf(
 }
 
 /** A redirect is recorded only if it stays within the mirror and has no query, which might be a signature. */
-function ofReply(site: Site, { path: recorded, url, headers }: ArrivedSiteFile, isPage: boolean): SiteState {
+function ofReply(site: InspectedSite, { path: recorded, url, headers }: ArrivedSiteFile, isPage: boolean): SiteState {
   const type = TYPES.find(([, pattern]) => pattern.test(headers.get('content-type') ?? ''))?.[0]
   const location = isPage && url.search === '' ? site.pathOf(url) : undefined
   const links = [
