@@ -44,7 +44,8 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     await create('secret', { repo_type: 'local', is_public: false })
     await create('pkgs', { repo_type: 'remote', upstream_url: upstream.url })
     await create('all', { repo_type: 'virtual', members: ['own', 'pkgs'] })
-    await create('files', { repo_type: 'local', format: 'generic' })
+    // Debian has no lock files.
+    await create('files', { repo_type: 'local', format: 'debian' })
     await create('py', { repo_type: 'local', format: 'pypi' })
     await publish('ours', '1.2.3')
     for (const node of [0, 1]) await until(async () => (await fetch(`${at(node, 'all')}ours`)).status === 200)

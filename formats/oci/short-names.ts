@@ -17,7 +17,8 @@ const SHORT = /^\/v2\/(?=[^/]+\/(?:(?:manifests|blobs|tags|referrers)\/[^/]+|blo
 
 const NAME = /^.+(?=\/(?:manifests|blobs)\/[^/]+$)/
 
-export const ownPath: NonNullable<Format['ownPath']> = (written, { settings, type }) => {
-  const path = type !== 'local' && /[A-Z]/.test(written) ? written.replace(NAME, (name) => name.toLowerCase()) : written
+export const ownPath: NonNullable<Format['ownPath']> = (written, { settings, type }, method = 'GET') => {
+  const isPull = type !== 'local' && method === 'GET'
+  const path = isPull && /[A-Z]/.test(written) ? written.replace(NAME, (name) => name.toLowerCase()) : written
   return settings?.short_names === undefined ? path : path.replace(SHORT, `/v2/${settings.short_names}/`)
 }

@@ -80,9 +80,9 @@ export interface Format {
   readonly yieldsName?: true
   /**
    * Translates a path at which other registries have a file or a route into the one that it has here; returns any other path as it is.
-   * Routes, rights and rules see only the result.
+   * Routes, rights and rules see only the result. `method` is GET for HEAD, too, and by default.
    */
-  ownPath?(path: string, repository: RepositoryRecord): string
+  ownPath?(path: string, repository: RepositoryRecord, method?: string): string
   /**
    * Upstreams have files with a backslash or a control character in their names, which Cairn refuses in paths. A read of such a path reaches
    * the routes with U+FFFD for each of these characters, and a handler finds the real name in `request.path`. Default: it is refused.

@@ -54,7 +54,7 @@ export class Resolver {
     const record = this.#metadata.repository(address.key)
     const entry = record && this.#formats.get(record.format)
     if (!record || !entry || !leadsTo(address, entry.format)) return undefined
-    const path = entry.format.ownPath?.(written, record) ?? written
+    const path = entry.format.ownPath?.(written, record, method) ?? written
     const { route, allow, params } = routeOf(entry.matcher, method, path)
     return { record, format: entry.format, path, route, allow, params }
   }
