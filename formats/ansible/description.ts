@@ -23,8 +23,10 @@ export async function currentEntry(repository: Repository, record: VersionRecord
   try {
     const file = await repository.file(descriptionPath(name, version))
     const described = file ? String(await collect((await repository.open(file)).read(), MOST_BYTES)) : meta
+    if (!listed || !file) return described
     // Only the listing can announce another archive, since that is where it is compared with the cached one.
-    return listed && listed.sha256 !== readEntry(described).mirrored?.sha256 ? meta : described
+    const entry = readEntry(described)
+    return entry.mirrored?.sha256 === listed.sha256 ? JSON.stringify({ ...entry, mirrored: listed }) : meta
   } catch (error) {
     if (!(error instanceof RegistryError) || error.kind === 'forbidden') throw error
     if (listed) return meta
