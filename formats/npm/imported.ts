@@ -7,13 +7,19 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { urlPath } from '../text/inventory.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { identify, inspect, publishTarball } from './bare-file.js'
+import { readEntry } from './entry.js'
 import { index } from './imported-index.js'
+import { promisedBy } from './integrity.js'
 import { checkTag, highest, tarballPath } from './name.js'
 
 export const imports: ImportSupport = {
   place: ({ path }) => (path.endsWith('.tgz') ? {} : undefined),
   requests: publishVersion,
   checkTag,
+  sumsIn: (meta) => {
+    const { dist } = readEntry(meta)
+    return isObject(dist) ? promisedBy(dist) : undefined
+  },
   deprecate: ({ package: name, version }, message = '') =>
     sendText(
       'PUT',

@@ -3,6 +3,7 @@
  * requests of a client, so a format without any of this is imported by its `bareFiles` alone.
  */
 
+import type { PromisedHashes } from '../contract/records/files.js'
 import type { FileRecord } from '../contract/records/packages.js'
 import type { HttpRequest } from '../http/request.js'
 import type { Bytes } from '../runtime/bytes.js'
@@ -92,6 +93,8 @@ export interface ImportSupport {
   listedAt?(path: string): string | undefined
   /** The tags that a listing has in its `meta`. A tag without a version is not compared. */
   tagsIn?(meta: string): Record<string, string | undefined>
+  /** All checksums that the entry of a version with one file names, also those that a download need not match. */
+  sumsIn?(meta: string): PromisedHashes | undefined
   /** The folder at which `Inventory.files` reads the index set that has or lists a file; undefined: unknown. Default: the top. */
   inventoryFolder?(item: ImportedItem): string | undefined
 }

@@ -82,7 +82,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     shows: 'sees a repository',
     does: {
       check: 'administrator',
-      ...all('administers a repository', 'edit credentials forget other forget-other keys'),
+      ...all('administers a repository', 'edit site credentials forget other forget-other keys'),
     },
   },
   '/browse/{repository}/rules': {

@@ -54,10 +54,10 @@ function* versionDifferences(
     yield other(`The deprecation of ${version}`, quoted(old?.deprecated), quoted(own?.deprecated))
   if ((old?.withdrawn === undefined) !== (own?.withdrawn === undefined))
     yield `Version ${version} is yanked only at ${old?.withdrawn === undefined ? 'Cairn' : 'the source'}`
-  const files = both(source, cairn, ({ files }) =>
+  const files = both(source, cairn, ({ files, meta }) =>
     files
       .filter(({ path }) => isPublishable(pair, path))
-      .map(({ path, promised = {} }) => [fileNameOf(path), promised]),
+      .map(({ path, promised = {} }) => [fileNameOf(path), pair.support.sumsIn?.(meta) ?? promised]),
   )
   for (const [file, [sums, ownSums]] of files) {
     if (!sums || !ownSums) yield onlyOne(`the file ${file}`, sums)
