@@ -24,7 +24,7 @@ export interface VersionDocuments {
   recorded: FindRecordedEntry | undefined
 }
 
-/** So many documents are requested together. The newest versions are described in any case, since that takes only one such round. */
+/** The number of documents that are requested together. As many of the newest versions are always described, which takes one round. */
 const AT_ONCE = 8
 /** One check makes no further requests after so many have failed. The next check goes on from there. */
 const MAX_FAILURES = 10

@@ -94,7 +94,7 @@ function nameIn(folders: readonly string[]): string | undefined {
   return packageOfFolder(`${folders.join('/')}/`)
 }
 
-/** As in `lib-1.0-sources.jar`. */
+/** The version in a file name such as `lib-1.0-sources.jar`. */
 function versionIn(file: string): string | undefined {
   const at = file.search(/-\d/)
   const stem = file.slice(at + 1).replace(/(?:-sources|-javadoc)?(?:\.[a-z]\w{0,9}){1,2}$/, '')

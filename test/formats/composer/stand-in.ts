@@ -144,7 +144,7 @@ function textOf(document: object): string {
   return JSON.stringify(document).replace(/"#(?=\d+":)/g, '"')
 }
 
-/** As composer/metadata-minifier does it. */
+/** Shortens entries in the way of composer/metadata-minifier. */
 function minified(entries: ListedFields[]): ListedFields[] {
   return entries.map((entry, at) => {
     const before = entries[at - 1] ?? {}

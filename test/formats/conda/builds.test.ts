@@ -49,7 +49,7 @@ describe('the record of a published conda build', () => {
     return at('own', `Bearer ${await fleet.token(name)}`)(`/${path}`, { method: 'PATCH', body: JSON.stringify(fields) })
   }
 
-  it('is corrected in all indexes, and stays so when the build is sent again or another one joins', async (t) => {
+  it('a correction is in all indexes, and stays when the build is sent again or another one joins', async (t) => {
     const channels = await openChannels(t)
     channels.offer([])
     await channels.publish(moss)
@@ -72,7 +72,7 @@ describe('the record of a published conda build', () => {
     assert.deepEqual((await channels.tables('own'))['packages.conda'][moss.file]?.depends, [])
   })
 
-  it('is corrected only by an administrator, and only in what solvers choose by', async (t) => {
+  it('only an administrator corrects a build, and only the fields that solvers use', async (t) => {
     const channels = await openChannels(t)
     const { fleet } = channels
     await channels.publish(moss)
@@ -97,7 +97,7 @@ describe('a conda build that was uploaded later than it was built', () => {
     return [old, late]
   }
 
-  it('is not listed before its download is allowed, which costs one HEAD request', async (t) => {
+  it('a build is not listed before its download is allowed, which costs one HEAD request', async (t) => {
     const channels = await openChannels(t)
     const [old, late] = await offerLate(channels, 3.5)
     assert.deepEqual(await channels.files('far'), [old.file, late.file])

@@ -25,7 +25,7 @@ describe('a mirror of a conda channel', () => {
     assert.deepEqual(await files('far'), [moss.file])
   })
 
-  it('has the platforms of phones', async (t) => {
+  it('a mirror serves the platforms of Android and iOS', async (t) => {
     const { upstream, files } = await openChannels(t)
     for (const subdir of ['ios-arm64', 'iossimulator-64', 'android-aarch64']) {
       upstream.answer(`/${subdir}/repodata.json`, bytes(repodataOf([condaOf({ name: 'moss', subdir })])))

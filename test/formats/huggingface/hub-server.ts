@@ -27,7 +27,7 @@ interface HubItem {
 interface HubModel {
   name: string
   info: object
-  /** By their full names. */
+  /** The keys are the full names of the refs. */
   refs: Map<string, HubCommit>
   commits: HubCommit[]
 }
