@@ -15,6 +15,7 @@ import { layout } from './composer/export-layout.js'
 import { facts, licenceOf } from './composer/facts.js'
 import { installed } from './composer/installed.js'
 import { lock } from './composer/lock.js'
+import { readMalware } from './composer/malware.js'
 import { readPackage, readRoot } from './composer/metadata.js'
 import { ownPath } from './composer/path.js'
 import { publish } from './composer/publish.js'
@@ -39,6 +40,7 @@ export const composer: Format = {
     read('/list.json', listNames, { lists: true }),
     read('/search.json', search, { lists: true, asksUpstreams: true }),
     ask('/security-advisories', audit, { lists: true, asksUpstreams: true }),
+    ask('/malware', readMalware, { lists: true, asksUpstreams: true }),
     read('/p2/:vendor/:document', readPackage, {
       params: { vendor: PART, document: /[a-z0-9_.-]+(?:~dev)?\.json/ },
       subject: packageIn,

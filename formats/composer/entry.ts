@@ -14,7 +14,7 @@ const FIELDS = `description keywords homepage license authors type support fundi
 export interface ListedDist extends ComposerDist {
   /** The archives of the branch's other commits can be fetched, too. */
   takesCommits?: boolean
-  /** The upstream names a `source` for the branch, which makes Composer keep a locked commit. */
+  /** The branch was uploaded, or its upstream names a `source`. Its entry gets one, which makes Composer keep a locked commit. */
   hasSource?: boolean
 }
 

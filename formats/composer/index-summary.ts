@@ -13,9 +13,8 @@ import { isName } from './path.js'
 type NameList = 'packages' | 'providers' | 'available-packages'
 
 export const INDEX = "The upstream's list of packages"
-const FIELDS =
-  `metadata-url providers-lazy-url providers-url search security-advisories mirrors includes provider-includes
-  available-package-patterns`.split(/\s+/)
+const FIELDS = `metadata-url providers-lazy-url providers-url search security-advisories filter mirrors includes
+  provider-includes available-package-patterns`.split(/\s+/)
 const MOST_IN_FIELDS = 512 * 1024
 const MOST_IN_NAMES = 16 * 1024 * 1024
 

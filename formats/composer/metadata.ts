@@ -21,13 +21,14 @@ const UNCACHED = { 'cache-control': 'no-store' }
 /** The addresses are absolute, since Composer resolves others against the host, or not at all. */
 export async function readRoot({ base, repository }: RouteCall<unknown>): Promise<Reply> {
   const advisories = { metadata: true, 'query-all': true, 'api-url': `${base}/security-advisories` }
+  const filter = { metadata: true, lists: { malware: { enabled: true } }, 'api-url': `${base}/malware` }
   const root = {
     packages: {},
     'metadata-url': `${base}/p2/%package%.json`,
     search: `${base}/search.json?q=%query%&type=%type%`,
     list: `${base}/list.json`,
     ...(repository.record.settings?.audit !== 'off' && { 'security-advisories': advisories }),
-    ...(hasUpstream(repository) && { filter: { metadata: true, lists: { malware: { enabled: true } } } }),
+    ...(hasUpstream(repository) && { filter }),
   }
   return json(root, 200, { 'cache-control': 'private, no-cache' })
 }

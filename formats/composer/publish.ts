@@ -34,7 +34,7 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
   if (!isCommit(dist.reference))
     throw invalid('The reference must be a commit: 7 to 64 hexadecimal digits in lowercase')
   const [version, path] = [recordedVersion(canonical, dist), archivePath(name, canonical, dist)]
-  const meta = writeEntry(fields, written, dist)
+  const meta = writeEntry(fields, written, isBranch(canonical) ? { ...dist, hasSource: true } : dist)
   const target = call.target()
   const position = await changePackage(call, name, async () => {
     const present = await repository.file(path)

@@ -60,8 +60,14 @@ export function isNamedBranch(version: string): boolean {
 export function compareVersions(a: string, b: string): number | undefined {
   const [one, other] = [normalize(withoutReference(a)), normalize(withoutReference(b))]
   if (one === undefined || other === undefined) return undefined
-  if (one === other) return a !== b && a.includes('#') && b.includes('#') ? undefined : 0
+  if (one === other) return areOtherBuilds(a, b) ? undefined : 0
   return isNamedBranch(one) || isNamedBranch(other) ? undefined : compareNormalized(one, other)
+}
+
+/** People abbreviate commits. */
+function areOtherBuilds(a: string, b: string): boolean {
+  const [one = '', other = ''] = [a.split('#')[1], b.split('#')[1]]
+  return !one.startsWith(other) && !other.startsWith(one)
 }
 
 /** PHP's `version_compare`, for the words that normalized versions can contain. */

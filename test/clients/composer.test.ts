@@ -119,6 +119,17 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
       assert.equal(await textOf(at, 'vendor/acme/log/code.txt'), client.name)
       assert.match(await fails(client, ['audit'], at), /nothing was audited/)
     })
+
+    it(`${client.name}: renewing a lock file keeps the build of an own branch`, async () => {
+      const upload = (code: string) =>
+        ask(`own/?version=dev-${client.name}`, { method: 'PUT', body: composerZip({ name: 'acme/kept' }, code) })
+      await upload('locked')
+      const at = await project({ require: { 'acme/kept': `dev-${client.name}` } }, 'own')
+      await succeeds(client, ['update'], at)
+      await upload('newer')
+      await succeeds(client, ['update', '--lock'], at)
+      assert.equal(await textOf(at, 'vendor/acme/kept/code.txt'), 'locked')
+    })
   }
 
   it("the newest Composer avoids what the upstream flags as malware, and a forge's archives are never evicted", async () => {
@@ -135,6 +146,19 @@ describe('Composer', { skip: missing(OLD).skip || missing(NEW).skip }, () => {
     })
     assert.match(await again.text(), /^PK/)
     assert.equal(upstream.forge.count('/far/lib/zipball/2'), 1)
+  })
+
+  it("the newest Composer refuses a lock file with malware, and only the documents in the upstream's summary are read", async () => {
+    const packages = ['far/bug', 'far/harmless'].map((name) => upstream.entry(name, '1.0.0', '8'))
+    upstream.serve('/p2/far/bug.json', {
+      packages: { 'far/bug': packages.slice(0, 1) },
+      filter: { malware: [{ constraint: '1.0.0', reason: 'It steals' }] },
+    })
+    upstream.serve('/malware.json', { filter: { malware: { 'far/bug': '1.0.0' } } })
+    const at = await project({ require: { 'far/bug': '*', 'far/harmless': '*' } }, 'all')
+    await writeFile(join(at.cwd, 'composer.lock'), JSON.stringify({ packages, 'packages-dev': [] }))
+    assert.match(await fails(NEW, ['install'], at), /far\/bug 1.0.0 .* flagged as malware reason: It steals/)
+    assert.equal(upstream.index.count('/p2/far/harmless.json'), 0)
   })
 
   it('the newest Composer avoids a vulnerable version beside a package that nobody audits, also with a list of ignored CVEs', async () => {

@@ -29,6 +29,7 @@ export async function composerUpstream(authorization?: string): Promise<Composer
     'notify-batch': `${index.url}downloads/`,
     search: `${index.url}search.json?q=%query%&type=%type%`,
     'security-advisories': { metadata: true, 'api-url': `${index.url}advisories/` },
+    filter: { metadata: true, lists: { malware: { enabled: true } }, 'summary-url': '/malware.json' },
   })
   return {
     index,

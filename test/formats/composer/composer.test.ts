@@ -389,6 +389,36 @@ describe('Composer repositories', () => {
     assert.equal(await statusOf('4'), 403)
   })
 
+  it('a block of one commit of a branch holds whether or not the upstream lists that commit', async () => {
+    const at = (digit: string) => {
+      const reference = digit.repeat(40)
+      upstream.forge.answer(`/${reference}`, bytes(composerZip({ name: NAME }, digit)))
+      return entry('dev-main', digit, { dist: { type: 'zip', url: upstream.forge.url + reference, reference } })
+    }
+    offer('~dev', ...['1', '2', '3'].map(at).slice(-1))
+    const statuses = () =>
+      Promise.all(['1', '2', '3'].map(async (one) => (await get(`all/${archive('dev-main', one)}`)).status))
+    await remote({ blocked: [{ name: NAME, versions: `dev-main#${'1'.repeat(40)}`, reason: 'Broken' }] })
+    assert.deepEqual(await statuses(), [403, 200, 200])
+    await remote({ blocked: [{ name: NAME, versions: `dev-main#${'3'.repeat(7)}`, reason: 'Broken' }] })
+    assert.deepEqual(await statuses(), [200, 200, 403])
+  })
+
+  it('marks for malware are found without a valid summary and while the upstream is down, and never for an own name', async () => {
+    const marked = { packages: { [NAME]: [entry('1.0.0', '1')] }, filter: { malware: [{ constraint: '1.0.0' }] } }
+    upstream.serve(`/p2/${NAME}.json`, marked)
+    await publish('1.0.0')
+    const body = JSON.stringify({ packages: [NAME, 'acme/log', 'far/absent'].map((name) => `pkg://composer/${name}`) })
+    const marks = async () => (await ann('/repository/all/malware', { method: 'POST', body })).json()
+    const expected = { filter: { malware: [{ constraint: '1.0.0', package: NAME }] } }
+    for (const summary of [status(404), bytes(Buffer.from('{"filter":{"malware":7}}')), status(503)]) {
+      upstream.index.answer('/malware.json', summary)
+      assert.deepEqual(await marks(), expected)
+    }
+    assert.equal(upstream.index.count('/p2/acme/log.json'), 0)
+    assert.equal((await ann('/repository/all/malware', { method: 'POST', body: '{}' })).status, 400)
+  })
+
   it('a version that is only in Git is refused in words if the forge does not send it', async () => {
     offer('', entry('1.0.0', '1', { dist: undefined }))
     assert.match(await text(`all/${archive('1.0.0', '1')}`), /only in Git.*upstream_other_auth/)

@@ -25,6 +25,7 @@ export const routes: RouteFacts = {
     'GET /list.json': { need: 'list' },
     'GET /search.json': { need: 'list' },
     'POST /security-advisories': { need: 'list' },
+    'POST /malware': { need: 'list' },
     'PUT /': { open: 'the handler asks when the archive has named the package', takesSample: true },
     'PUT /:archive*': { open: 'the handler asks when the archive has named the package', takesSample: true },
   },
