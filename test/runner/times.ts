@@ -16,6 +16,8 @@ const UNKNOWN_SECONDS = 60
 const LEAST_LIMIT_SECONDS = 360
 const LIMIT_FACTOR = 4
 const PLATFORM_LIMIT_SECONDS = 1500
+/** These comparisons are usually skipped, so their recorded times say nothing. */
+const PUBLIC_LIMIT_SECONDS = 2400
 
 /** Seconds by the path of a file below `dist/test`. */
 export type RecordedTimes = Readonly<Record<string, number>>
@@ -31,6 +33,7 @@ export function secondsOf(file: string, times: RecordedTimes): number {
 /** After this time, a file is taken to hang. */
 export function limitSecondsOf(file: string, times: RecordedTimes): number {
   if (file.startsWith(PLATFORMS)) return PLATFORM_LIMIT_SECONDS
+  if (file.includes('/real-packages.')) return PUBLIC_LIMIT_SECONDS
   return LEAST_LIMIT_SECONDS + LIMIT_FACTOR * secondsOf(file, times)
 }
 
