@@ -89,8 +89,9 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
       page,
     )
   if ((state === 'pending' || state === 'key') && Date.parse(node.createdAt) > Date.now() + HOUR_MS) {
-    const text = `The join token of ${node.name || id} was made while the clock was wrong, and is valid for too long`
-    return warning(text, `Replace it, and run \`cairn node remove ${id}\``, page)
+    const text = `The join token of ${node.name || id} was made at a time that lies ahead: the clock is behind, or was ahead`
+    const remedy = `Check the clock. If it is right, the token is valid for too long: replace it, and run \`cairn node remove ${id}\``
+    return warning(text, remedy, page)
   }
   if (state === 'offline' && heardAt !== undefined) {
     const remedy = `Run \`cairn doctor\` on its machine, or remove it with \`cairn node remove ${id}\``

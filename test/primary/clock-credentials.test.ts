@@ -122,7 +122,7 @@ describe("credentials and a leap of the primary's clock", () => {
 
     it('the doctor names the API tokens and join tokens from a clock that was ahead', async () => {
       const { findings } = doctorShape.parse(await json(send(admin, '/doctor')))
-      const named = findings.filter(({ text }) => text.includes('while the clock was wrong'))
+      const named = findings.filter(({ text }) => / token .* was made /.test(text))
       assert.deepEqual(
         named.map(({ text }) => text.split(' was made')[0]),
         ['The token ci of admin', 'The join token of lisbon'],

@@ -70,7 +70,7 @@ export class ContentPlaces {
 
   noteDamage(damage: BlobDamage): void {
     const isNew = !damage.healed && !this.alarm.lost.has(damage.digest)
-    this.#parts.log.error({ damage, ...(isNew && { alarm: true }) }, 'a stored blob is damaged')
+    this.#parts.log.error({ damage, ...(isNew && { alarm: true }) }, 'a stored blob is damaged or missing')
     this.alarm.note(damage)
   }
 
