@@ -11,8 +11,8 @@ import { REAL_PACKAGES } from './real-packages.js'
 const { SSL_CERT_FILE: certificates } = process.env
 const variables = certificates ? { SSL_CERT_FILE: certificates, MAMBA_SSL_VERIFY: certificates } : {}
 const BUILDS = REAL_PACKAGES.map((path) => parseEnding(path) ?? assert.fail(path))
-/** The fields in which micromamba tells where and in which form it has read a record. */
-const OF_SOURCE = /^ *"channel": .*\n/gm
+/** These tell where micromamba has read a record: its channel, and the spaces between features, which only shards keep. */
+const OF_SOURCE = /^ *"channel": .*\n|(?<="track_features": "[\w ,-]{1,200})[ ,]/gm
 
 compare({
   format: 'conda',
