@@ -153,7 +153,7 @@ function plannedFor(parts: MappingParts, source: SourceRepository, key: string):
     redeploy: isLocal ? settings.redeploy : undefined,
     immutable_tags: isLocal ? settings.immutableTags : undefined,
     quota_bytes: (type !== 'virtual' && settings.quota) || undefined,
-    settings: isLocal ? settings.format : settingsForAllTypes(parts, source),
+    settings: isLocal ? settings.format : settingsOfType(parts, source),
     reserved_names: settings.reservedNames?.length ? settings.reservedNames : undefined,
     merged_names: settings.mergedNames?.length ? settings.mergedNames : undefined,
     merge_remote_members: type === 'virtual' ? settings.mergesUpstreams : undefined,
@@ -164,12 +164,14 @@ function plannedFor(parts: MappingParts, source: SourceRepository, key: string):
 }
 
 /** Other registries give remote repositories settings that only local ones have here, such as Maven's version policy. */
-function settingsForAllTypes(
+function settingsOfType(
   { formats }: MappingParts,
-  { format, settings }: SourceRepository,
+  { format, type, settings }: SourceRepository,
 ): PlannedRepository['settings'] {
   const offered = formats.find(({ name }) => name === format)?.settings
-  const kept = Object.entries(settings?.format ?? {}).filter(([name]) => offered?.[name]?.isForAllTypes)
+  const kept = Object.entries(settings?.format ?? {}).filter(
+    ([name]) => offered?.[name]?.isForAllTypes || (type === 'remote' && offered?.[name]?.isForRemote),
+  )
   return kept.length > 0 ? Object.fromEntries(kept) : undefined
 }
 

@@ -20,6 +20,7 @@ import { tgz } from '../support/tar-writer.js'
 import { artifactsOf, cairn, download, importAll, writeFiles } from './command.js'
 
 const SKOPEO = program('skopeo')
+const SITE = { preset: 'cypress', moving_paths: 'latest/*', upstream_hosts: 'releases.example' }
 
 describe('cairn export', () => {
   let from: TestFleet
@@ -80,6 +81,8 @@ describe('cairn export', () => {
         upstream_url: `${from.primaryUrl}/repository/terraform-own`,
         settings: { registry_hosts: 'registry.example' },
       })
+      const site = { format: 'generic', repo_type: 'remote', upstream_url: from.primaryUrl, settings: SITE }
+      await from.api('POST', '/api/v1/repositories', { key: 'generic-own-site', ...site })
       await exported('all', '*-own*')
       await importAll(to, 'all', ['all', ...trust])
     })
@@ -97,8 +100,10 @@ describe('cairn export', () => {
     })
 
     it('a remote repository keeps its settings through export and import', async () => {
-      const { settings } = (await to.api('GET', '/api/v1/repositories/terraform-own-mirror')) as { settings: object }
-      assert.deepEqual(settings, { registry_hosts: 'registry.example' })
+      const settingsOf = async (key: string) =>
+        ((await to.api('GET', `/api/v1/repositories/${key}`)) as { settings: object }).settings
+      assert.deepEqual(await settingsOf('terraform-own-mirror'), { registry_hosts: 'registry.example' })
+      assert.deepEqual(await settingsOf('generic-own-site'), SITE)
     })
 
     it('an import counts the files of an export, and not its versions', async () => {
