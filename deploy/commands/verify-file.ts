@@ -4,6 +4,7 @@
  */
 
 import { resolve } from 'node:path'
+import { queryOf, recordedPath } from '../../formats/generic/site/question.js'
 import type { ProvedFile } from '../../protocol/contract/log/proof.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
@@ -68,12 +69,20 @@ function verdictOn(
 }
 
 async function verifyUrl(what: string, flags: VerifyFlags, terminal: Terminal): Promise<Verdict> {
-  const target = parseTarget(what)
-  const client = await connectTo(target, flags, terminal)
+  const named = parseTarget(what)
+  const client = await connectTo(named, flags, terminal)
+  const target = await withQuery(client, named, new URL(what))
   const recorded = await recordedDigest(client, target)
   const { digest } = await getStream(client, target.urlPath, () => Promise.resolve())
   if (digest !== recorded) throw mismatch(what, digest, recorded)
   return at(client, { key: target.key ?? '', path: target.path, digest }, flags, terminal)
+}
+
+/** The mirror of a download site records its answer to a query under a path of its own. Other files do not depend on a query. */
+async function withQuery(client: Client, target: FileTarget, { searchParams }: URL): Promise<FileTarget> {
+  const answer = { ...target, path: recordedPath({ path: target.path, query: queryOf(searchParams) }) }
+  const isRecorded = answer.path !== target.path && (await recordedDigest(client, answer).catch(() => undefined))
+  return isRecorded ? answer : target
 }
 
 async function verifyFile(

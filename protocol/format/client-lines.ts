@@ -88,5 +88,10 @@ function linesFor(settings: readonly ClientSetting[]): ClientLines | undefined {
     file.name === undefined ? [] : { file: file.name, code: fileText(file, own) },
   )
   if (commands.length === 0 && files.length <= 1) return files[0]
-  return { code: [...files.map(({ file, code }) => `cat >> ${file} <<END\n${code}\nEND`), ...commands].join('\n') }
+  return { code: [...files.map(({ file, code }) => appending(file, code)), ...commands].join('\n') }
+}
+
+/** The here-document is not quoted, because the lines for CI have a variable in the place of the token. */
+function appending(file: string, text: string): string {
+  return `cat >> ${file} <<END\n${text.replace(/[$`]|\\(?=[$`\\\n]|$)/g, '\\$&')}\nEND`
 }

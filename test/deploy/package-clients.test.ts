@@ -177,9 +177,11 @@ describe('the clients of the built-in formats', () => {
         const target = { ...TARGET, token }
         // Docker has no settings without a token.
         const setups = (await setupsOf(format)).filter(({ programs }) => token || programs[0] !== 'docker')
-        const files = setups.flatMap(({ files, preset }) => {
+        const files = setups.flatMap(({ files, preset, programs }) => {
           const mirroredSite = preset === undefined ? undefined : { preset, addresses: ['https://downloads.example'] }
-          return files({ ...setupTarget(target), mirroredSite }, userMachine())
+          // node-gyp has no settings for a private mirror.
+          const isPublic = programs[0] === 'node-gyp'
+          return files({ ...setupTarget(target), mirroredSite, isPublic }, userMachine())
         })
         const texts = files.map(({ syntax, entries }) => edited('', syntax, entries).after)
         assert.doesNotMatch(JSON.stringify([texts, environmentOf(format, target)]), /YOUR-TOKEN|undefined/, format.name)

@@ -29,16 +29,17 @@ const PROFILES: readonly ClientFile[] = [
 const DOWNLOADER_FLAG = 'common --experimental_downloader_config='
 
 export const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => PackageClient[]> = {
-  node: ({ base, authorized, token, sendsToken }) => [
-    // nvm refuses an address with credentials.
+  node: ({ base, authorized, token, sendsToken, isPublic }) => [
+    // nvm refuses an address with credentials. It sends its header to the site of io.js as well, so that site is replaced, too.
     tool(
       'nvm',
       { NVM_NODEJS_ORG_MIRROR: base },
       'nvm install --lts',
-      sendsToken && { NVM_AUTH_HEADER: `Bearer ${token}` },
+      sendsToken && { NVM_AUTH_HEADER: `Bearer ${token}`, NVM_IOJS_ORG_MIRROR: `${base}/iojs` },
     ),
     tool('mise-node', { MISE_NODE_MIRROR_URL: `${authorized(base)}/` }, 'mise use node@lts'),
-    tool('node-gyp', { NODEJS_ORG_MIRROR: authorized(base) }, 'npm rebuild'),
+    // node-gyp 12 fails at an address with credentials, and has no other way to log in.
+    ...(isPublic ? [tool('node-gyp', { NODEJS_ORG_MIRROR: base }, 'npm rebuild')] : []),
   ],
   rustup: ({ base, authorized }) => [
     tool(
@@ -140,12 +141,12 @@ function mirrored({ base, mirroredSite }: ClientRepository): [address: string, h
   return (mirroredSite?.addresses ?? []).map((address) => [address, `${base}/${address.replace(/^https?:\/\//, '')}`])
 }
 
-/** Bazel's patterns match an address without its scheme. It reads credentials from ~/.netrc. */
+/** Bazel's patterns match an address without its scheme. It sends the credentials of a rewritten address as a header. */
 function bazel(repository: ClientRepository): PackageClient {
-  const { folder, hostname, user, token, isPublic } = repository
+  const { folder, authorized } = repository
   const rewrites = mirrored(repository).map(([address, here]) => {
     const pattern = address.replace(/^https?:\/\//, '').replace(/[^\w/:-]/g, '\\$&')
-    return `rewrite ${pattern}(.*) ${here}$1`
+    return `rewrite ${pattern}(.*) ${authorized(here)}$1`
   })
   const downloader: ClientFile = {
     name: '~/.bazel-downloader',
@@ -165,18 +166,10 @@ function bazel(repository: ClientRepository): PackageClient {
       ...only('run', { file: rc, key: DOWNLOADER_FLAG, value: `${DOWNLOADER_FLAG}${folder}/downloader` }),
       ...only('connect', { file: rc, key: DOWNLOADER_FLAG, value: `${DOWNLOADER_FLAG}"${folder}/.bazel-downloader"` }),
       ...only('guide', { command: `echo "${DOWNLOADER_FLAG}$HOME/.bazel-downloader" >> ~/.bazelrc` }),
-      !isPublic && {
-        file: { name: '~/.netrc' },
-        value: `machine ${hostname} login ${user} password ${token}`,
-        isCredential: true,
-      },
     ],
     install: shell('bazel fetch //...'),
     connect: {
       programs: ['bazel', 'bazelisk'],
-      ...(!isPublic && {
-        note: 'The repository is private: Bazel takes the token from ~/.netrc, which you must write yourself.',
-      }),
       sources: async (_, { home, read }) => {
         const rules = read(`${home}/.bazelrc`).includes(DOWNLOADER_FLAG) ? read(`${home}/.bazel-downloader`) : ''
         return addressesIn(/ (http\S+)\$1$/m.exec(rules)?.[1])

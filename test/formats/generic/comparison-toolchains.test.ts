@@ -1,21 +1,13 @@
 /** The installers of Node, Rust, Python and Go, straight at a stand-in of their site and through its mirror, before and after a release. */
 import assert from 'node:assert/strict'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { type Client, program } from '../../clients/client.js'
 import { tgz } from '../../support/tar-writer.js'
 import { compare } from '../comparing/compare.js'
 import type { ComparedMachine } from '../comparing/comparison.js'
 import { folders, releaseNode, releasePython, releaseRust, script } from './sites/releases.js'
 import { type SiteStandIn, siteStandIn } from './sites/stand-in.js'
-import { MISE, NVM, RUSTUP, rustupServer, setUp, UV, uvServer } from './sites/tools.js'
-
-const NODE_GYP: Client = {
-  name: 'node-gyp',
-  command: [
-    process.execPath,
-    join(dirname(process.execPath), '../lib/node_modules/npm/node_modules/node-gyp/bin/node-gyp.js'),
-  ],
-}
+import { MISE, NODE_GYP, NVM, RUSTUP, rustupServer, setUp, UV, uvServer } from './sites/tools.js'
 
 /** uv writes the place of the installation into this file. */
 const SYSCONFIG = [

@@ -62,10 +62,11 @@ describe('the commands for download sites', () => {
     const { code, output } = await cairn('connect --yes --node node-1')
     assert.equal(code, 0, output)
     assert.ok(!output.includes(token))
+    assert.match(output, /node-gyp is left alone/)
     const base = (mirror?: SiteMirror) => `${nodeUrl}/repository/${mirror?.key}`
     for (const file of ['.profile', '.bashrc'])
       assert.equal(await inShell(file, 'echo "$NVM_NODEJS_ORG_MIRROR"'), `${base(node)}\n`)
-    assert.match(await inShell('.profile', 'curl -fsS "$NODEJS_ORG_MIRROR/index.tab"'), /v22\.10\.0/)
+    assert.match(await inShell('.profile', 'curl -fsS "$MISE_NODE_MIRROR_URL"index.tab'), /v22\.10\.0/)
     const replacements = JSON.parse(await inShell('.profile', 'echo "$MISE_URL_REPLACEMENTS"'))
     assert.ok(replacements[forge?.site.url ?? ''].endsWith(`/repository/${forge?.key}/127.0.0.1:${forge?.site.port}/`))
     const stateOf = async (variables = {}) =>
@@ -81,13 +82,22 @@ describe('the commands for download sites', () => {
     const { stdout: key } = await cairn('node create builds --ephemeral --json')
     await writeFile(
       join(home, 'job.sh'),
-      'curl -fsS "$RUSTUP_DIST_SERVER/dist/channel-rust-stable.toml" "$NODEJS_ORG_MIRROR/index.tab"',
+      'curl -fsS "$RUSTUP_DIST_SERVER/dist/channel-rust-stable.toml" "$MISE_NODE_MIRROR_URL"index.tab',
     )
     const { output } = await cairn('run --no-record -- sh job.sh', {
       CAIRN_JOIN: JSON.parse(key).join_token,
       CAIRN_MDNS: 'no',
     })
     assert.match(output, /manifest-version.*v22\.10\.0/s)
+  })
+
+  it('the answer to a query is verified against its own record', async () => {
+    const { site, read, key } = await mirrors.mirror({ query_parameters: 'os, arch' })
+    site.put('tool', 'default')
+    site.put('tool?arch=x64&os=linux', 'linux')
+    for (const path of ['tool', 'tool?os=linux&arch=x64']) await read(path)
+    const { code, output } = await cairn(`verify ${mirrors.fleet.primaryUrl}/repository/${key}/tool?os=linux&arch=x64`)
+    assert.equal(code, 0, output)
   })
 
   it('what a project pins is fetched ahead, and is then served by a node that is cut off', async () => {

@@ -1,6 +1,6 @@
 /** The real tools that download from sites, and the variables with which they reach nothing but the stand-in or its mirror. */
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { environmentOf } from '../../../../deploy/client-variables.js'
 import { packageRoot } from '../../../../deploy/root.js'
 import { generic } from '../../../../formats/generic.js'
@@ -11,6 +11,14 @@ import type { SiteStandIn } from './stand-in.js'
 export const MISE = built('mise')
 export const DENO = built('deno')
 export const UV = ofPython('uv')
+export const NODE_GYP: Client = {
+  name: 'node-gyp',
+  command: [
+    process.execPath,
+    join(dirname(process.execPath), '../lib/node_modules/npm/node_modules/node-gyp/bin/node-gyp.js'),
+  ],
+}
+
 /** No registry that CI uses has these. */
 export const RUSTUP: Client = { ...program('rustup'), isOptional: true }
 export const BAZEL: Client = { ...program('bazel'), isOptional: true }
@@ -75,6 +83,7 @@ export async function setUp(
     base: machine.url.replace(/\/$/, ''),
     key: 'site',
     token: undefined,
+    isPublic: true,
     folder: machine.home,
     mirroredSite,
   }
