@@ -22,6 +22,8 @@ export interface DownloadSite {
   kindOf(path: string): SitePathKind
   /** The path that clients ask for, and that rules name. */
   askedPath(path: string): string
+  /** The path under which the site also has the bytes with this `meta`, as a release has the files that `latest` leads to. */
+  originalPath(meta: string): string | undefined
   /** undefined: the upstream must not be asked for the path. */
   requestFor(path: string): SiteRequest | undefined
   /** Returns the `meta` of a file that has arrived. Throws `upstream` if the site's own checksums contradict it, so that it is not recorded. */
@@ -51,6 +53,8 @@ export interface ArrivedSiteFile extends StoredBlob {
   path: string
   /** The URL after all redirects. It may contain a secret. */
   url: URL
+  /** The targets of these redirects, in their order. */
+  redirects: readonly URL[]
   /** Names in lowercase. */
   headers: ReadonlyMap<string, string>
   /** The `meta` of the other bytes that the file replaces. */

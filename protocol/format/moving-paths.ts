@@ -28,6 +28,11 @@ export function isEarlierState(path: string): boolean {
   return path.includes('@') && EARLIER_STATE.test(path)
 }
 
+/** The path of which this one is an earlier state. Any other path stays as it is. */
+export function withoutState(path: string): string {
+  return path.replace(EARLIER_STATE, '')
+}
+
 /** Whether rules have put an earlier state in the place of the file that was asked for. */
 export function isOfEarlierState({ version }: FileRecord): boolean {
   return EARLIER_VERSIONS.includes(version)

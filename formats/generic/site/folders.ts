@@ -18,7 +18,6 @@ export async function isForUpstreamPage(
   const names = [...new URLSearchParams(request.query).keys()]
   if (names.some((name) => OF_LISTING.includes(name))) return false
   if (names.length > 0) return true
-  if (/\bapplication\/json\b/i.test(request.headers.get('accept') ?? '')) return false
   for (const member of membersOf(repository))
     if (member.record.type === 'local' && (await member.files({ prefix: params.path, limit: 1 })).length > 0)
       return false

@@ -36,6 +36,7 @@ export const forge: SitePreset = {
     `${API}(?:releases|tags|attestations)(?:/|$)|^(?!repos/|api/)[^/]+/[^/]+/(?:releases(?:/|$)|archive/)`,
   ),
   accept: (path) => (ASSET.test(path) ? 'application/octet-stream' : undefined),
+  originalIn: (description) => /"browser_download_url": ?"([^"\\]{1,2000})"/.exec(description)?.[1],
 }
 
 /** The files of a release lie at another host than its entry, so its address names them. */

@@ -21,6 +21,7 @@ interface InspectedSite extends Pick<DownloadSite, 'kindOf'> {
   readonly preset: SitePreset
   urlOf(path: string): URL | undefined
   pathOf(url: URL): string | undefined
+  atHost(path: string): string
   checksumsOf(path: string): readonly ChecksumSource[]
   companionsOf(path: string): readonly string[]
 }
@@ -49,12 +50,17 @@ export async function inspect(site: InspectedSite, file: ArrivedSiteFile, upstre
     const sum = url && (await publishedSum(source, url, upstream, read))
     if (sum) await requireSum(file, sum, fileNameOf(source.document))
   }
-  const sources = site.checksumsOf(path).filter(({ document }) => document !== fileNameOf(path))
-  const [companions] = await Promise.all([
+  const isNumbered = site.preset.accept?.(site.atHost(path)) !== undefined
+  const sources = isNumbered ? [] : site.checksumsOf(path).filter(({ document }) => document !== fileNameOf(path))
+  const [description, companions] = await Promise.all([
+    isNumbered && url ? read(url) : undefined,
     url && companionsOf(file, url, site.companionsOf(path), read),
     ...sources.map(verify),
   ])
-  const state: SiteState = { ...(isIndexKind(kind) && ofReply(site, file, kind === 'page')), ...companions }
+  const state: SiteState = {
+    ...(isIndexKind(kind) ? ofReply(site, file, kind === 'page') : originalOf(site, file, description)),
+    ...companions,
+  }
   return Object.keys(state).length === 0 ? '' : JSON.stringify(state)
 }
 
@@ -93,6 +99,15 @@ async function companionsOf(
     }),
   )
   return found.flat().length === 0 ? {} : { companions: Object.fromEntries(found.flat()) }
+}
+
+/** The first fixed path of the mirror that the site names for a file, in the file's description or by a redirect. */
+function originalOf(site: InspectedSite, file: ArrivedSiteFile, description: Buffer | undefined): SiteState {
+  const described = (description && site.preset.originalIn?.(String(description))) ?? ''
+  const original = [...(URL.canParse(described) ? [new URL(described)] : []), ...file.redirects]
+    .map((url) => site.pathOf(new URL(url.origin + url.pathname)))
+    .find((path) => path && path !== file.path && /^(?:fixed|generated)$/.test(site.kindOf(path)))
+  return original === undefined ? {} : { original }
 }
 
 /** A redirect is recorded only if it stays within the mirror and has no query, which might be a signature. */

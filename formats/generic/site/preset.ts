@@ -25,6 +25,8 @@ export interface SitePreset {
   offers?: RegExp
   /** The value of Accept without which the path gives something else than its file. */
   accept?(path: string): string | undefined
+  /** Reads the address of that file out of what the path gives without that value. */
+  originalIn?(description: string): string | undefined
   probe?: UpstreamProbe
 }
 

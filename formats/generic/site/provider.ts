@@ -13,7 +13,6 @@ export interface ProvidedState extends SiteState {
 /** `file`: a result of `repository.file`. undefined: no mirror has these bytes, so the file is from a local repository. */
 export async function stateOf(repository: Repository, file: FileRecord): Promise<ProvidedState | undefined> {
   // The file may have become an earlier state since it was read.
-  // The file may have become an earlier state since it was read.
   for (const mirror of mirrorsIn(repository))
     for (const version of [file.version, ...EARLIER_VERSIONS]) {
       const recorded = await mirror.member.recorded(file.package, version)

@@ -10,7 +10,7 @@ import type {
   SiteReader,
   SiteRequest,
 } from '../../../protocol/format/download-site.js'
-import { isEarlierState } from '../../../protocol/format/moving-paths.js'
+import { isEarlierState, withoutState } from '../../../protocol/format/moving-paths.js'
 import { membersOf, type Repository, type SingleRepository } from '../../../protocol/format/repository.js'
 import { pathBelow, urlBelow } from '../../../protocol/format/upstream-url.js'
 import { matchesAny, matchesWithExceptions } from '../../../protocol/runtime/glob.js'
@@ -19,6 +19,7 @@ import { type ChecksumSource, inFolder, type SitePreset } from './preset.js'
 import { isPresetName, PRESETS } from './presets.js'
 import { isFolder, queryOf, questionAt } from './question.js'
 import { addressOf, listIn } from './settings.js'
+import { parseState } from './state.js'
 
 /** A folder at an upstream, and the beginning of the paths that lead there. */
 interface MirroredFolder {
@@ -92,7 +93,11 @@ export class Site implements DownloadSite {
   }
 
   askedPath(recorded: string): string {
-    return questionAt(recorded).path
+    return questionAt(withoutState(recorded)).path
+  }
+
+  originalPath(meta: string): string | undefined {
+    return parseState(meta).original
   }
 
   requestFor(recorded: string): SiteRequest | undefined {
@@ -120,8 +125,8 @@ export class Site implements DownloadSite {
 
   /** undefined: the path leads to none of the listed addresses. */
   urlOf(path: string): URL | undefined {
-    // Some servers take `..;` for `..`, which would leave a listed folder.
-    if (this.#isByHost && path.includes('/..;')) return undefined
+    // Some servers take `..;` for `..`, which would leave the mirrored folder.
+    if (`/${path}`.includes('/..;')) return undefined
     const folder = this.#folders.find(
       ({ prefix, offers }) => path.startsWith(prefix) && (offers?.test(this.atHost(path)) ?? true),
     )

@@ -1,4 +1,4 @@
-/** What is recorded about the bytes of a moving path, as their `meta`: the parts of the upstream's reply that clients need, and its companions. */
+/** What is recorded about the bytes of a path, as their `meta`: the parts of the upstream's reply that clients and rules need, and its companions. */
 import { z } from 'zod'
 
 const stateSchema = z.object({
@@ -6,6 +6,8 @@ const stateSchema = z.object({
   isGzip: z.literal(true).optional(),
   /** The path to which the upstream has redirected. */
   location: z.string().optional(),
+  /** The fixed path at which the site has the same file. */
+  original: z.string().optional(),
   /** The queries of other pages, by their relation to this one (RFC 8288). */
   links: z.record(z.string(), z.string()).optional(),
   /** The contents in base64, by the endings of their names. */

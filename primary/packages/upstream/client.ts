@@ -57,6 +57,8 @@ export interface UpstreamReply {
   headers: ReadonlyMap<string, string>
   /** The URL after all redirects. */
   url: URL
+  /** The targets of these redirects, in their order. */
+  redirects?: readonly URL[]
   /** Must be read to its end, or the iteration ended early: either frees the connection. */
   body: AsyncIterable<Uint8Array>
   /** Drops the body and frees the connection. */
@@ -109,14 +111,15 @@ export class UpstreamClient {
 
   /** Follows redirects. Throws `unavailable` or `upstream` for 429 and 5xx; every other status is the caller's to judge. */
   async get(address: URL, options: UpstreamGetOptions = {}): Promise<UpstreamReply> {
-    let url = address
-    for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
+    const redirects: URL[] = []
+    while (redirects.length <= MAX_REDIRECTS) {
+      const url = redirects.at(-1) ?? address
       const reply = await this.#withRetries(url, address, options)
-      if (!REDIRECTS.has(reply.status) || options.method === 'PUT') return reply
+      if (!REDIRECTS.has(reply.status) || options.method === 'PUT') return { ...reply, redirects }
       reply.cancel()
       if (options.body && !options.repeatsPost && !REDIRECTS_OF_POST.has(reply.status))
         throw new RegistryError('upstream', `The upstream ${url.host} redirects a question that was posted`)
-      url = redirected(url, reply.headers.get('location'))
+      redirects.push(redirected(url, reply.headers.get('location')))
     }
     throw new RegistryError('upstream', `The upstream ${address.host} redirects without end`)
   }

@@ -22,7 +22,7 @@ export interface SiteArrival {
   site: DownloadSite
   path: string
   stored: StoredBlob
-  reply: Pick<UpstreamReply, 'url' | 'headers'>
+  reply: Pick<UpstreamReply, 'url' | 'redirects' | 'headers'>
   upstream: FileLocator
 }
 
@@ -49,7 +49,8 @@ export async function describeSiteFile(
   const heldMeta = held && (await metadata.version(scope, path, ''))?.meta
   // Bytes that were evicted have been verified before.
   if (isSame && !moves) return { meta: '', steps: [] }
-  const arrived = { ...stored, path, url: reply.url, headers: reply.headers, open: () => blobs.open(stored, scope) }
+  const { url, redirects = [], headers } = reply
+  const arrived = { ...stored, path, url, redirects, headers, open: () => blobs.open(stored, scope) }
   const meta = await site.inspect({ ...arrived, replacedMeta: isSame ? undefined : heldMeta }, upstream)
   if (!isSame) return { meta, steps: held && moves ? await stepsToKeep(metadata, repository, held, now()) : [] }
   const isOutdated = heldMeta !== undefined && heldMeta !== meta

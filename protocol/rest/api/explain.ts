@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { VersionRecord } from '../../contract/records/packages.js'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { siteOf } from '../../format/download-site.js'
 import type { Format } from '../../format/format.js'
 import type { Grammar } from '../../format/grammar.js'
 import type { JudgedVersion, VersionRefusal } from '../../format/reason.js'
@@ -227,7 +228,7 @@ async function judgement(
   usable: number,
 ): Promise<Partial<MemberExplanation>> {
   const { repository, record } = member
-  const grammar = over.formats.find(({ name }) => name === record.format)?.grammar
+  const { grammar, upstream } = over.formats.find(({ name }) => name === record.format) ?? {}
   const version = await versionOf(repository, asked, grammar)
   if (!version) {
     if (asked.version !== undefined)
@@ -243,6 +244,8 @@ async function judgement(
   const read = lacksLicence ? await withLicenceOfFiles(over, member, version) : version
   const refusal = judge(read ?? version) ?? (await refusalOfContents(over, member, version, grammar))
   if (refusal) return { ...files, ...refusalJson(refusal) }
+  // The mirror of a download site also refuses a file for what is blocked under other names, and throws the reason.
+  if (siteOf(record, upstream)) await repository.file(asked.name)
   const sentences = [
     `${label(asked)} is given out by ${record.key}`,
     await whyTagStays(repository, asked, version),

@@ -1,6 +1,6 @@
 /**
  * The mirror of a download site behind its rules (format/download-site.ts). A moving path whose newest bytes are withheld stays with the
- * last allowed ones, as the tag of an image does. Files that other repositories block are refused here, too.
+ * last allowed ones, as the tag of an image does. A file is also refused if it is blocked under its original path, or by another repository.
  */
 import type { FileRecord } from '../../../contract/records/packages.js'
 import { type DownloadSite, isIndexKind } from '../../../format/download-site.js'
@@ -83,13 +83,22 @@ export class ScreenedSite extends ScreenedRepository {
 
   /** A file that is arriving is judged before its readers get its end. */
   async #unlessBlockedElsewhere(found: FoundAtPath): Promise<FoundAtPath> {
-    const { elsewhere } = this.#parts
-    if (!found || !elsewhere) return found
-    const check = async (file: FileRecord) => refuse(await elsewhere.onBytes(this.record.scope, file), file.path)
+    if (!found || !this.#parts.elsewhere) return found
+    const check = async (file: FileRecord) => refuse(await this.#refusalOfCopies(file), file.path)
     if (!('digest' in found)) found.endAfter(check)
     const file = 'digest' in found ? found : await found.begun()
     if (file) await check(file)
     return file ?? found
+  }
+
+  async #refusalOfCopies(file: FileRecord): Promise<VersionRefusal | undefined> {
+    const { site, elsewhere } = this.#parts
+    const { meta = '' } = (await this.#inner.recorded(file.package, file.version)) ?? {}
+    const original = site.originalPath(meta)
+    const refusal = original === undefined ? undefined : this.rules.judge(byName(original))
+    if (refusal?.rule === 'blocked')
+      return { ...refusal, reason: `is another name of a blocked file: ${refusal.reason}` }
+    return elsewhere?.onBytes(this.record.scope, file)
   }
 
   async #lastAllowed(path: string): Promise<FileRecord | undefined> {
@@ -128,7 +137,7 @@ export class ScreenedSite extends ScreenedRepository {
     const judged = await this.rules.forFile(version, path, state)
     return (
       this.rules.judge({ ...judged, publishedAt: new Date(0).toISOString(), seenAt: undefined }) ??
-      (await this.#parts.elsewhere?.onBytes(this.record.scope, state)) ??
+      (await this.#refusalOfCopies(state)) ??
       this.rules.judge(judged)
     )
   }

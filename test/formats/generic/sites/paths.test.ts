@@ -138,6 +138,18 @@ describe('the mirror of a download site', () => {
     assert.match(await (await get('')).text(), /index\.tab/)
   })
 
+  it('a folder that the upstream lists as JSON is that list, also for a client that asks for JSON', async () => {
+    const { site, get } = await mirrors.mirror({ moving_paths: 'latest/*' })
+    site.put('builds/', '[{"name":"1.0/"}]', { headers: { 'content-type': 'application/json' } })
+    assert.equal(await (await get('builds/', { accept: 'application/json' })).text(), '[{"name":"1.0/"}]')
+  })
+
+  it('a path that some servers read as the parent folder does not reach the upstream', async () => {
+    const { site, read } = await mirrors.mirror({})
+    for (const path of ['..;/other/tool', 'a/..;/..;/other/tool']) assert.match(await read(path), /^404 /)
+    assert.deepEqual(site.asked, [])
+  })
+
   it('a page that the upstream sends in place of an index does not replace it', async () => {
     const { site, read } = await mirrors.mirror({ preset: 'node' })
     site.put('index.tab', 'version\tdate\t\n')

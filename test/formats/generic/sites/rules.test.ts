@@ -76,7 +76,36 @@ describe('download sites under rules', () => {
     site.put('tool', 'mended')
     assert.equal(await read('tool'), '200 mended')
     await update(blocked({ name: 'tool' }))
-    assert.match(await read('tool'), /^403 .*steals tokens/)
+    for (const path of ['tool', 'tool/@earlier-1']) assert.match(await read(path), /^403 .*steals tokens/)
+  })
+
+  it('a blocked release of a forge is refused as its latest one and by the numbers of its files, although nobody has fetched it', async () => {
+    const site = await mirrors.site()
+    const [host, releases] = [`127.0.0.1:${site.port}`, 'acme/tool/releases']
+    const rules = blocked({ name: `${host}/${releases}/download/v2/*` })
+    const { read } = await mirrors.mirror({ preset: 'forge' }, rules, site)
+    const large = randomBytes(3_000_000).toString('hex')
+    const release = (tag: string, name: string, content: string) => {
+      site.put(`objects/${tag}-${name}`, content)
+      site.put(`${releases}/download/${tag}/${name}`, '', { headers: { location: `/objects/${tag}-${name}?sig=1` } })
+      site.put(`${releases}/latest/download/${name}`, '', { headers: { location: `../../download/${tag}/${name}` } })
+    }
+    const latest = (name: string) => read(`${host}/${releases}/latest/download/${name}`)
+    release('v1', 'tool', 'good')
+    assert.equal(await latest('tool'), '200 good')
+    release('v2', 'tool', 'bad')
+    release('v2', 'new', 'bad, too')
+    release('v2', 'large', large)
+    assert.equal(await latest('tool'), '200 good')
+    assert.match(await latest('new'), /^403 .*steals tokens/)
+    assert.ok(!(await latest('large').catch(String)).startsWith('200'))
+    const asset = `api/v3/repos/${releases}/assets/7`
+    site.answer(`/${asset}`, ({ headers }, response) => {
+      const described = { id: 7, browser_download_url: `${site.url}${releases}/download/v2/tool` }
+      response.end(headers.accept === 'application/octet-stream' ? 'bad' : JSON.stringify(described))
+    })
+    const { get } = await mirrors.mirror({ preset: 'forge' }, rules, site)
+    assert.equal((await get(`${host}/${asset}`, { accept: 'application/octet-stream' })).status, 403)
   })
 
   it('a block of a path holds for each of its queries', async () => {
@@ -181,6 +210,11 @@ describe('download sites under rules', () => {
       /^403 .*another repository blocks: evil\/small is blocked in site-\d+: it steals/,
     )
     assert.match(await second.read('harmless/pinned', 'primary'), /^403 /)
+    const explained = await mirrors.fleet.api(
+      'GET',
+      `/api/v1/repositories/${second.key}/explain?package=harmless/small`,
+    )
+    assert.match(JSON.stringify(explained), /"allowed":false.*another repository blocks/)
     assert.doesNotMatch(await second.read('harmless/large').catch(String), /^200/)
     await mirrors.fleet.settled()
     assert.match(await second.read('harmless/large'), /^403 /)
