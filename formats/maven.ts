@@ -14,7 +14,7 @@ import { facts } from './maven/facts.js'
 import { get } from './maven/get.js'
 import { installed } from './maven/installed.js'
 import { canonicalName, inIvyLayouts, listedFolder } from './maven/ivy-layout.js'
-import { folderOf, roleOf } from './maven/layout.js'
+import { folderOf, roleOf, snapshotOf } from './maven/layout.js'
 import { lock } from './maven/lock.js'
 import { mentionedIn, namesAround } from './maven/mirrored-path.js'
 import { nexus } from './maven/nexus.js'
@@ -65,6 +65,7 @@ export const maven: Format = {
     inOtherLayouts: inIvyLayouts,
     mentioned: mentionedIn,
     compare: compareVersions,
+    baseOf: snapshotOf,
     enclosing: namesAround,
     roleOf,
   },

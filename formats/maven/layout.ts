@@ -77,7 +77,7 @@ function inIvyLayout(path: string): ArtifactPath | undefined {
   if (!found) return undefined
   const { group, artifact, revision: base, build, below: rest } = found
   const isValid = [...group.split('.'), artifact].every((id) => ID.test(id)) && !isBuild(base)
-  if (!isValid || (build !== undefined && build.replace(BUILD, `$1${SNAPSHOT}`) !== base)) return undefined
+  if (!isValid || (build !== undefined && snapshotOf(build) !== base)) return undefined
   return { path, package: `${group}:${artifact}`, group, artifact, base, version: build ?? base, rest, slot: rest }
 }
 
@@ -170,6 +170,11 @@ export function isSnapshot(version: string): boolean {
 export function buildOf(version: string): Build | undefined {
   const [, , timestamp, number] = BUILD.exec(version) ?? []
   return timestamp === undefined ? undefined : { timestamp, number: Number(number) }
+}
+
+/** The snapshot version that a build belongs to. Returns undefined for a release. */
+export function snapshotOf(version: string): string | undefined {
+  return BUILD.test(version) ? version.replace(BUILD, `$1${SNAPSHOT}`) : undefined
 }
 
 export function buildVersion(base: string, { timestamp, number }: Build): string {

@@ -19,6 +19,11 @@ export interface Grammar {
    * order.
    */
   compare?(a: string, b: string): number | undefined
+  /**
+   * For ecosystems that record each upload of a moving version under a version of its own: the moving one, such as Maven's `2.0-SNAPSHOT`.
+   * A rule that names it covers all its uploads. undefined, and by default: the version stands for itself.
+   */
+  baseOf?(version: string): string | undefined
   /** Whether a dependency's requirement lets a version in; undefined: it cannot be told. Default: as in rules/requirement.ts. */
   admits?(requirement: string, version: string): boolean | undefined
   /** The one version that clients install for a requirement; undefined: they choose among several. Default: as in rules/requirement.ts. */

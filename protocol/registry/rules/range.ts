@@ -2,7 +2,7 @@
  * Version ranges in rules, in one notation for all formats: exact versions (`1.4.5`), patterns with a star (`1.4.*`), and comparisons
  * (`>=1.0 <1.4.2`), separated by spaces or commas. A range includes every version that it names, and every version for which all its
  * comparisons hold. Prereleases are ordered as in their ecosystem. A version with an epoch (`1:2.0`) is compared without it, unless the
- * range has one, too.
+ * range has one, too. A version is also named by its base (`Grammar.baseOf`).
  */
 
 import type { Grammar } from '../../format/grammar.js'
@@ -10,6 +10,7 @@ import { RegistryError } from '../../runtime/errors.js'
 import { matches } from '../../runtime/glob.js'
 
 export type VersionRange = (version: string) => boolean
+export type RangeGrammar = Pick<Grammar, 'compare' | 'baseOf'>
 
 const MOST_NUMBERS = 6
 const EPOCH = /^\d+:/
@@ -21,7 +22,7 @@ const HOLDS: Readonly<Record<string, (order: number) => boolean>> = {
 }
 
 /** Throws `invalid` if the text is not a range for versions of this format. */
-export function parseRange(text: string, { compare }: Pick<Grammar, 'compare'>): VersionRange {
+export function parseRange(text: string, { compare, baseOf }: RangeGrammar): VersionRange {
   const named: VersionRange[] = []
   const compared: VersionRange[] = []
   const terms = text.replace(/([<>=])\s+/g, '$1').split(/[\s,]+/)
@@ -38,15 +39,23 @@ export function parseRange(text: string, { compare }: Pick<Grammar, 'compare'>):
     else throw invalid('Versions of this format have no order: name them as they are, or with "*"')
   }
   if (named.length + compared.length === 0) throw invalid('A range of versions is empty')
+  const isNamed = (version: string | undefined) => version !== undefined && named.some((is) => is(version))
   return (version) =>
-    named.some((is) => is(version)) || (compared.length > 0 && compared.every((holds) => holds(version)))
+    isNamed(version) || isNamed(baseOf?.(version)) || (compared.length > 0 && compared.every((holds) => holds(version)))
 }
 
-/** The range of a block. A pattern also names a version that it matches in another spelling, so `1.0.*` names Python's 1.0. */
-export function parseBlockedRange(text: string, grammar: Pick<Grammar, 'compare'>): VersionRange {
+/**
+ * The range of a block. A pattern also names a version that it matches in another spelling, so `1.0.*` names Python's 1.0. Comparisons also
+ * include a version if they hold for its base.
+ */
+export function parseBlockedRange(text: string, grammar: RangeGrammar): VersionRange {
   const includes = parseRange(text, grammar)
-  if (!text.includes('*')) return includes
-  return (version) => includes(version) || otherSpellings(version, grammar.compare).some(includes)
+  const hasPattern = text.includes('*')
+  return (version) => {
+    const base = grammar.baseOf?.(version)
+    if (includes(version) || (base !== undefined && includes(base))) return true
+    return hasPattern && otherSpellings(base ?? version, grammar.compare).some(includes)
+  }
 }
 
 /** The version with more or fewer zeros at the end of its numbers, where the ecosystem takes that for the same version. */

@@ -2,9 +2,8 @@
  * Retention rules can name versions by their tags, too: `tag:pr-*` is every version that has such a tag and no other. Images need this,
  * since their versions are digests. A version of Cairn that does not know the notation reads it as a pattern that no version matches.
  */
-import type { Grammar } from '../../format/grammar.js'
 import { matchesAny } from '../../runtime/glob.js'
-import { parseRange } from './range.js'
+import { parseRange, type RangeGrammar } from './range.js'
 
 const TAG_TERM = /(?<=^|[\s,])tag:([^\s,]+)[\s,]*/g
 
@@ -17,7 +16,7 @@ export function splitVersions(text: string): { range: string; tags: string[] } {
 }
 
 /** Throws `invalid` if the rest is not a range for versions of this format. */
-export function parseTagRange(text: string, grammar: Pick<Grammar, 'compare'>): TagRange {
+export function parseTagRange(text: string, grammar: RangeGrammar): TagRange {
   const { range, tags: globs } = splitVersions(text)
   const includes = range === '' && globs.length > 0 ? () => false : parseRange(range, grammar)
   return (version, tags) => includes(version) || (tags.length > 0 && tags.every((tag) => matchesAny(globs, tag)))

@@ -123,6 +123,26 @@ describe("files outside of Maven's own layout", () => {
       assert.equal((await get(path)).status, 403, path)
   })
 
+  for (const versions of ['2.0-SNAPSHOT', '*-SNAPSHOT', '>1.0 <2.0'])
+    it(`a block of ${versions} holds for the builds of 2.0-SNAPSHOT in both layouts, also in a mirror`, async () => {
+      const inMaven = 'com/acme/lib/2.0-SNAPSHOT/lib-2.0-20260101.120000-1.jar'
+      const [inIvy, release] = [`${LIB}/2.0-SNAPSHOT/jars/lib.jar`, `${LIB}/2.0/jars/lib.jar`]
+      for (const path of [inMaven, inIvy, release]) {
+        site.put(path, 'jar')
+        await put(path, 'jar')
+      }
+      const statuses = (key: string) =>
+        Promise.all([inMaven, inIvy, release].map(async (path) => (await get(path, key)).status))
+      assert.deepEqual(await statuses('own'), [200, 200, 200])
+      const blocked = [{ name: 'com.acme:lib', versions, reason: 'broken' }]
+      const own = fleet.ledger.state.repository('own') ?? assert.fail()
+      await fleet.repository('own', 'maven', { ...own, rules: { ...NO_RULES, blocked } })
+      await mirrorWith({ blocked })
+      // Here, a path without a build means the newest one that is allowed.
+      assert.deepEqual(await statuses('own'), [403, 404, 200])
+      assert.deepEqual(await statuses('mirror'), [403, 403, 200])
+    })
+
   for (const how of ['published here', 'reserved'])
     it(`no path and no folder tells an upstream a name that is ${how}`, async () => {
       if (how === 'reserved') await mirrorWith({ reservedNames: ['com.acme:lib'] })
