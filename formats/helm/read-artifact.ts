@@ -1,5 +1,5 @@
 /** Reads below /v2/. Charts that were published here are served as any OCI artifact; those of upstreams come from offered-artifact.ts. */
-import { hasUpstream } from '../../protocol/format/repository.js'
+import { hasUpstream, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -9,7 +9,7 @@ import { isTag } from '../oci/name.js'
 import { listTags } from '../oci/tags.js'
 import { MANIFEST } from './artifact.js'
 import { offeredChart, offeredPart, offeredParts } from './offered-artifact.js'
-import { tagOf } from './version.js'
+import { strictOf, tagOf } from './version.js'
 
 const NOT_STORED = { 'cache-control': 'private, no-cache' }
 
@@ -18,7 +18,8 @@ export function listChartTags(call: RouteCall<{ name: string }>): Promise<Reply>
   return listTags(call, async (name) => {
     const tags = new Set(Object.keys(await repository.tags(name)))
     if (hasUpstream(repository))
-      for await (const one of repository.versions(name)) if (offeredChart(one)) tags.add(tagOf(one.version))
+      for await (const one of repository.versions(name))
+        if (offeredChart(one)) tags.add(tagOf(one.version)).add(tagOf(strictOf(one.version)))
     return [...tags].filter(isTag)
   })
 }
@@ -27,7 +28,7 @@ export function getChartManifest(call: RouteCall<{ name: string; reference: stri
   const { name, reference } = call.params
   return publishedOr(call, getManifest(call), async () => {
     const [part] = isTag(reference)
-      ? await offeredParts(call.repository, name, reference.replaceAll('_', '+'))
+      ? await offeredParts(call.repository, name, await versionWithTag(call.repository, name, reference))
       : [await offeredPart(call.repository, name, reference)]
     if (part?.kind !== 'manifest') return undefined
     const headers = { ...NOT_STORED, ...manifestHeaders(part.digest), 'content-type': MANIFEST }
@@ -45,6 +46,14 @@ export function getChartBlob(call: RouteCall<{ name: string; digest: string }>):
     if (part?.kind !== 'layer') return part?.kind === 'config' ? { status: 200, headers, body: part.bytes } : undefined
     return asBlobReply(await call.file(part.file, headers), digest)
   })
+}
+
+/** A version that is spelled like the tag comes before one that has it as its strict form. */
+async function versionWithTag(repository: Repository, name: string, tag: string): Promise<string> {
+  const asked = tag.replaceAll('_', '+')
+  if (!(await repository.version(name, asked)))
+    for await (const { version } of repository.versions(name)) if (strictOf(version) === asked) return version
+  return asked
 }
 
 async function publishedOr(

@@ -35,6 +35,12 @@ export function tagOf(version: string): string {
   return version.replaceAll('+', '_')
 }
 
+/** Helm sees a tag only if it is a strict semantic version, such as 1.2.0 for v1.2. */
+export function strictOf(version: string): string {
+  const parsed = parse(version)
+  return parsed ? parsed.version + version.slice(withoutBuild(version).length) : version
+}
+
 function parse(text: string): semver.SemVer | null {
   const [, major, minor = 0, patch = 0, rest = ''] = VERSION.exec(text) ?? []
   return major === undefined ? null : semver.parse(`${major}.${minor}.${patch}${rest}`)

@@ -108,6 +108,23 @@ for (const helm of HELMS)
       assert.match(await ask('show', 'chart', pinned, '--plain-http'), /^version: 1\.2\.0\+up$/m)
     })
 
+    it('finds a mirrored chart by oci:// whose version is not a strict semantic one', async () => {
+      for (const version of ['v1.14.0', 'v1.15.0', '1.16', '2024.01.05'])
+        await upload('charts', await packed('loose', version))
+      await fleet.settled()
+      const expected = {
+        '*': '2024.01.05',
+        '^1': '1.16',
+        '~1.15': 'v1.15.0',
+        '1.14.0': 'v1.14.0',
+        'v1.14.0': 'v1.14.0',
+      }
+      for (const [asked, version] of Object.entries(expected)) {
+        const shown = await ask('show', 'chart', `${oci('all', 'node')}/loose`, '--version', asked, '--plain-http')
+        assert.equal(/^version: "?([^"\n]+)/m.exec(shown)?.[1], version)
+      }
+    })
+
     it('pushes a chart to a virtual repository whose upstream has the same archive', async () => {
       const archive = await packed('adopted', '1.0.0')
       await upload('charts', archive)
