@@ -40,7 +40,7 @@ const PAGE = 100
 const MAX_PAGE = 6000
 const NO_STORE = { 'cache-control': 'no-store' }
 const HEADERS = { 'content-type': 'application/atom+xml; charset=utf-8', ...NO_STORE }
-const EVERYTHING: Filter = { matches: () => true, id: undefined, word: undefined }
+const EVERYTHING: Filter = { matches: () => true, id: undefined, word: undefined, isLatestOnly: false }
 
 export async function findPackages(call: RouteCall<unknown>): Promise<Reply> {
   const asked = parseRequest(call)
@@ -89,10 +89,11 @@ async function search(
   { isSearch, isWhole }: { isSearch: boolean; isWhole: boolean },
 ): Promise<FeedVersion[]> {
   const most = isWhole ? MAX_MATCHES : skip + top + 1
+  const allowsPrerelease = !isSearch || query.get('includePrerelease')?.toLowerCase() === 'true'
   const asked = {
     query: unquoted(query.get('searchTerm') ?? '') || (filter.word ?? ''),
     packageType: '',
-    prerelease: !isSearch || query.get('includePrerelease')?.toLowerCase() === 'true',
+    prerelease: allowsPrerelease && (filter.id !== undefined || !filter.isLatestOnly),
     semver2,
     take: Math.min(most, MAX_SHOWN),
   }

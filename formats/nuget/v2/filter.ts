@@ -13,6 +13,8 @@ export interface Filter {
   id: string | undefined
   /** A text that the id of every match contains. It narrows the search at an upstream. */
   word: string | undefined
+  /** Only the latest stable version of a package can match, so an upstream's search must tell that one, and no newer prerelease. */
+  isLatestOnly: boolean
 }
 
 interface Expression {
@@ -22,6 +24,7 @@ interface Expression {
   literal?: string
   id?: string | undefined
   word?: string | undefined
+  isLatestOnly?: boolean | undefined
 }
 
 const MAX_FILTER = 4000
@@ -31,8 +34,13 @@ const TOKEN = /\s*(?:(datetime)?('(?:[^']|'')*')|(-?\d+(?:\.\d+)?)[LMDF]?|([A-Za
 /** Throws `invalid`. */
 export function parseFilter(text: string): Filter {
   if (text.length > MAX_FILTER) throw invalid('is too long')
-  const { of, id, word } = new FilterReader(text.trim()).whole()
-  return { matches: (version) => of(version) === true, id, word }
+  const whole = new FilterReader(text.trim()).whole()
+  const { of, id, word } = whole
+  return { matches: (version) => of(version) === true, id, word, isLatestOnly: demandsLatest(whole) }
+}
+
+function demandsLatest({ property, isLatestOnly }: Expression): boolean {
+  return isLatestOnly ?? property === 'IsLatestVersion'
 }
 
 const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
@@ -93,6 +101,7 @@ class FilterReader {
         of: (version) => one.of(version) === true && other.of(version) === true,
         id: one.id ?? other.id,
         word: one.word ?? other.word,
+        isLatestOnly: demandsLatest(one) || demandsLatest(other),
       }
     }
     return left
@@ -116,6 +125,7 @@ class FilterReader {
     return {
       of: (version) => compare(order(left.of(version), right.of(version))),
       id: isEqual ? (id ?? (right.of === TRUE.of ? left.id : undefined)) : undefined,
+      isLatestOnly: isEqual && right.of === TRUE.of && demandsLatest(left),
     }
   }
 

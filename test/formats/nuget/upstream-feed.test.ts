@@ -116,6 +116,16 @@ describe('a NuGet upstream of version 2', () => {
     assert.equal(feedLink(document, 'http://other.test/x'), undefined)
   })
 
+  it('a list of the latest versions has a package whose newest version is a prerelease', async () => {
+    for (const query of [
+      'Packages()?$filter=IsLatestVersion',
+      "Packages()?$filter=substringof('git',tolower(Id)) and IsLatestVersion eq true",
+      "Search()?$filter=IsLatestVersion&searchTerm='git'&includePrerelease=true",
+    ])
+      assert.deepEqual(valuesOf(await text(`v2/${query}`), 'Version'), ['2.0.0'], query)
+    assert.deepEqual(valuesOf(await text('v2/Packages()?$filter=IsAbsoluteLatestVersion'), 'Version'), ['3.0.0-RC1'])
+  })
+
   it('a virtual repository mixes upstreams of both versions, in lists and in searches', async (t) => {
     const advised = [{ advisoryUrl: 'https://advisories.test/1', severity: '2' }]
     const modern = await gallery([
