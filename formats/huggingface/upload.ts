@@ -16,6 +16,8 @@ import { blobPath, checkFilePath, type ModelCall, nameIn } from './name.js'
 import { blobId } from './tree-file.js'
 
 const MOST_ATTRIBUTES_BYTES = 1024 * 1024
+/** These clients make up the address of a commit that they find unnecessary, and then fail to parse it if the endpoint has a path. */
+const FAILS_WITHOUT_CHANGES = /\bhf_hub\/(?:0\.|1\.[01]\.)/
 const cardShape = z.object({ content: z.string().default('') })
 const planShape = z.object({
   files: z.array(z.object({ path: z.string(), size: z.int().nonnegative(), sample: z.string().nullish() })).max(1000),
@@ -42,6 +44,10 @@ export async function planUpload(call: ModelCall<{ revision: string }>): Promise
   const attributes = entry.files.at('.gitattributes')
   const isReadable = attributes && attributes.size <= MOST_ATTRIBUTES_BYTES
   const isForLfs = lfsChoice(isReadable ? await textOf(call, attributes, MOST_ATTRIBUTES_BYTES) : '')
+  // One file that is sent again makes the client ask for the commit, and Cairn then answers with the existing one.
+  const resent = FAILS_WITHOUT_CHANGES.test(call.request.headers.get('user-agent') ?? '')
+    ? asked.find(({ path }) => entry.files.at(path))
+    : undefined
   const files: object[] = []
   for (const file of asked) {
     const { path } = file
@@ -51,7 +57,7 @@ export async function planUpload(call: ModelCall<{ revision: string }>): Promise
       path,
       uploadMode: before?.sha256 || (await isForLfs(file)) ? 'lfs' : 'regular',
       shouldIgnore: !before && (await isIgnored(path)),
-      oid: before && (await isStored(call, blobId(before))) ? blobId(before) : undefined,
+      oid: before && file !== resent && (await isStored(call, blobId(before))) ? blobId(before) : undefined,
     })
   }
   return json({ files })

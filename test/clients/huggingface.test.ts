@@ -140,7 +140,8 @@ from huggingface_hub import ModelCard, ModelCardData
 assert __version__.startswith('${version}.')
 name = 'your-team/Bert-${version}'
 assert AutoConfig.from_pretrained('bert').push_to_hub(name, private=True).repo_url.repo_id == name.lower()
-AutoTokenizer.from_pretrained('bert').push_to_hub(name, tags=['green'])
+first, again = (AutoTokenizer.from_pretrained('bert').push_to_hub(name, tags=['green']) for _ in range(2))
+assert first.oid == again.oid
 assert AutoConfig.from_pretrained(name).hidden_size == 8
 assert AutoTokenizer.from_pretrained(name)('fern').input_ids == [2, 6, 3]
 data = ModelCardData(license='mit', language=['en'], base_model='far/fern', datasets=['far/reviews'], own_key=1)
