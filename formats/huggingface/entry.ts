@@ -12,7 +12,7 @@ import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { CodeWarning } from './code-warning.js'
 import { CommitFiles, MOST_PLAIN_FILES } from './commit-files.js'
 import { isPackedPage } from './packed-page.js'
-import { gitIdOf, type TreeFile } from './tree-file.js'
+import { gitIdOf, type TreeFile, UNKNOWN_ID } from './tree-file.js'
 
 export interface CommitEntry {
   /** The model's name in the upstream's spelling. If the upstream has renamed the model, it is the new name, and there are no files. */
@@ -35,6 +35,16 @@ export const MOST_FILES = 200_000
 /** The second limit leaves room in an entry of the log. */
 const [MOST_PLAIN_BYTES, MOST_BYTES] = [6 * 1024 * 1024, 15 * 1024 * 1024]
 
+/**
+ * An older node with a lease would build its next commit on these files in place of the packed ones. It refuses to, because the first is
+ * also the folder of the second, and its error quotes the name.
+ */
+const BARRIER: TreeFile[] = ['', '/-'].map((below) => ({
+  path: `This commit needs a newer Cairn${below}`,
+  size: 0,
+  oid: UNKNOWN_ID,
+}))
+
 /** Throws `too_large`. */
 export async function encodeEntry({ files, warning: _, ...fields }: CommitEntry): Promise<string> {
   const budget = new Budget(`The list of the files of ${fields.name}`, { entries: MOST_FILES, bytes: MOST_BYTES })
@@ -52,7 +62,7 @@ export async function encodeEntry({ files, warning: _, ...fields }: CommitEntry)
   // An older node would find no files, and clients would remember them as absent. It takes this for a new name, and fails with these words.
   const name = `${fields.name} (its list of files needs a newer Cairn)`
   const packed = { name: fields.name, size: files.size, warning: warning.text, pages: await files.packed() }
-  const long = JSON.stringify({ ...fields, name, packed })
+  const long = JSON.stringify({ ...fields, name, files: BARRIER, packed })
   budget.spend('bytes', Buffer.byteLength(long))
   return long
 }

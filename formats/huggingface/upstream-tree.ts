@@ -39,7 +39,7 @@ export async function readTree(name: string, pages: AsyncIterable<Uint8Array>): 
 }
 
 export function requireFewEnough(name: string, files: number): void {
-  if (files > MOST_FILES) throw new RegistryError('upstream', pastLimit(name, MOST_FILES, 'files').message)
+  if (files > MOST_FILES) throw pastLimit(name, MOST_FILES, 'files')
 }
 
 function fileOf(name: string, path: string, item: object): TreeFile {

@@ -7,6 +7,7 @@ import type { Manifest } from '../../protocol/contract/records/packages.js'
 import type { FileSource, LookupResult, LookupSource, UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { validate } from '../../protocol/http/body.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { Memo } from '../../protocol/runtime/memo.js'
 import { type JsonObject, parseLongJson } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { aboutOf, CARD, splitCard } from './card.js'
@@ -89,9 +90,26 @@ async function lookUp(
   if (isGated(info)) requireSharing(source.repository, name)
   const found = { version, path: commitPath(name, version), ...(revision !== version && { tag: revision }) }
   if (await source.isRecorded(found.path)) return found
-  const contents = spelling.toLowerCase() === name && (await contentsOf(spelling, version, info, source))
-  const meta = await encodeEntry({ ...emptyEntry(spelling, isoTime(info.lastModified) ?? ''), ...contents })
+  const meta = await unlessTooLarge(`${source.repository.key} ${found.path}`, async () => {
+    const contents = spelling.toLowerCase() === name && (await contentsOf(spelling, version, info, source))
+    return encodeEntry({ ...emptyEntry(spelling, isoTime(info.lastModified) ?? ''), ...contents })
+  })
   return { ...found, meta, bytes: Buffer.from(meta) }
+}
+
+const tooLarge = new Memo<string>((sentence) => sentence.length)
+
+/** A commit never shrinks, so its refusal is remembered. Each retry of a client would otherwise cost the upstream hundreds of pages. */
+async function unlessTooLarge(commit: string, encode: () => Promise<string>): Promise<string> {
+  const sentence = tooLarge.get(commit)
+  if (sentence !== undefined) throw new RegistryError('upstream', sentence)
+  try {
+    return await encode()
+  } catch (error) {
+    if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
+    tooLarge.set(commit, error.message)
+    throw new RegistryError('upstream', error.message, { cause: error })
+  }
 }
 
 async function contentsOf(

@@ -107,6 +107,17 @@ describe('a data set with more than 20,000 files', () => {
     assert.ok(!hub.site.asked.some(({ path }) => path.includes('huge/tree')))
   })
 
+  it('the pages of one that is too large are read once, also if its document names only some files', async () => {
+    const sha = 'b'.repeat(40)
+    const tree = `/api/datasets/far/vast/tree/${sha}?recursive=true&expand=false`
+    const items = Array.from({ length: 200_001 }, (_, n) => ({ type: 'file', path: `${1e6 + n}` }))
+    hub.site.answer('/api/datasets/far/vast/revision/main', bytes(Buffer.from(JSON.stringify({ sha, siblings: [] }))))
+    hub.site.answer(tree, bytes(Buffer.from(JSON.stringify(items))))
+    for (const path of ['api/datasets/far/vast', 'datasets/far/vast/resolve/main/1000000'])
+      assert.match(await text(`hub/${path}`), /more than 200,000 files/)
+    assert.equal(hub.site.asked.filter(({ path }) => path === tree).length, 1)
+  })
+
   it('commits grow it, change it and shrink it, and only their new files are checked', async (t) => {
     assert.ok((await commit(filesWith((n) => `${n % 5}`))).ok)
     const proposals = t.mock.method(fleet.ledger, 'commit')
@@ -142,6 +153,9 @@ describe('a data set with more than 20,000 files', () => {
     )
     assert.deepEqual(await entry.files.differencesFrom(files), [])
     assert.ok(meta.length < 90 * expected.size)
-    assert.match(JSON.parse(meta).name, /needs a newer Cairn/)
+    // Version 0.2.0 reads only these two fields, and commits nothing to a tree in which a file is also a folder.
+    const older: { name: string; files: { path: string }[] } = JSON.parse(meta)
+    assert.match(older.name, /needs a newer Cairn/)
+    assert.ok(older.files.some((file) => older.files.some(({ path }) => path.startsWith(`${file.path}/`))))
   })
 })
