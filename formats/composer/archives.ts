@@ -19,7 +19,7 @@ export async function download(call: ArchiveCall): Promise<Reply> {
   if (!current || current.path === path || !call.may('read', current.path)) throw noArchive(path)
   // A requirement may abbreviate the commit.
   if (isCommit(asked.stem) && !parseArchivePath(current.path)?.stem.startsWith(asked.stem)) throw noArchive(path)
-  return { status: 302, headers: { location: `${call.base}/${current.path}`, 'cache-control': 'no-store' } }
+  return { status: 302, headers: { location: `${call.base}/${encodeURI(current.path)}`, 'cache-control': 'no-store' } }
 }
 
 /** Removes a release, or one build of a branch. */

@@ -13,6 +13,7 @@ import { isConstraint } from './constraint.js'
 import { advisoriesIn, distOf, type ListedDist, writeEntry } from './entry.js'
 import { INDEX, summarize } from './index-summary.js'
 import { bytesWithMarkedKeys, unmarkedJson } from './key-order.js'
+import { listedPackages } from './listed-packages.js'
 import { expand, MINIFIED } from './minified.js'
 import { archivePath, isCommit, isWholeCommit, recordedVersion } from './path.js'
 import { type ArchiveMirror, archiveAddresses, gitAddress, listedAddresses } from './upstream-addresses.js'
@@ -23,7 +24,7 @@ export interface ComposerOffers {
   versions: OfferedVersion[]
   /** Addresses of archives (upstream-addresses.ts). */
   urls: Map<string, string>
-  /** The notes on the package, with the upstream's list of malware and its advisories (package-notes.ts). */
+  /** The notes on the package, with the upstream's list of malware and its advisories (package-notes.ts). '': the document says nothing. */
   meta: string
   /** Whether the document names further ones with packages. */
   hasIncludes: boolean
@@ -39,15 +40,18 @@ export interface AuditOffer {
 export interface OffersContext {
   name: string
   url: string
+  /** The document is packages.json, whose notices concern the repository and would be printed again for each package. */
+  isRoot?: boolean
   audits?: AuditOffer
   mirrors?: readonly ArchiveMirror[]
 }
 
 /** Rises when a listing records more than before, so that unchanged documents are read again. */
-export const NOTES_REVISION = 2
+export const NOTES_REVISION = 3
 /** A short minified document can stand for very long entries. */
 export const LIMITS = { versions: 20_000, fields: 1_000_000, 'characters in entries': 64_000_000 }
 const WHAT = "The upstream's document"
+const CONTENTS = ['packages', 'includes', 'providers', 'provider-includes', 'filter', 'security-advisories']
 const MAX_ENTRY = 1024 * 1024
 const DOOR = {
   module: new URL('./composer-metadata.reader.js', import.meta.url),
@@ -69,21 +73,16 @@ export const readOffers = reader({
 
 /** Entries without a valid version are skipped. Throws `invalid` and `too_large`. */
 export function offersIn(document: unknown, context: OffersContext): ComposerOffers {
-  if (
-    !isObject(document) ||
-    typeof (document.packages ?? document.includes ?? document.providers ?? document['provider-includes']) !== 'object'
-  )
+  const packages = isObject(document) ? listedPackages(document) : undefined
+  if (!isObject(document) || !(packages?.size || CONTENTS.some((field) => typeof document[field] === 'object')))
     throw new RegistryError('invalid', `${WHAT} lists no packages`)
-  const { name, url, audits } = context
-  const { packages, minified, filter, includes } = document
-  const listed = Object.entries(isObject(packages) ? packages : {})
-    .filter(([key]) => key.toLowerCase() === name)
-    .flatMap(([, entries]) => (typeof entries === 'object' ? Object.values(entries ?? []) : []))
+  const { name, isRoot, audits } = context
+  const { minified, filter, includes } = document
   const budget = new Budget(WHAT, LIMITS)
   const versions = new Map<string, OfferedVersion>()
   const urls = new Map<string, string>()
   let entry: JsonObject = {}
-  for (const given of listed.filter(isObject)) {
+  for (const given of packages?.get(name) ?? []) {
     entry = minified === MINIFIED ? expand(entry, given) : given
     budget.spend('versions')
     budget.spend('fields', Object.keys(entry).length)
@@ -100,17 +99,17 @@ export function offersIn(document: unknown, context: OffersContext): ComposerOff
     filter: isObject(filter) && Array.isArray(filter.malware) ? { malware: filter.malware } : undefined,
     advisories: audits?.isInDocuments ? advisoriesIn(document['security-advisories']) : undefined,
     hasAuditService: audits?.hasService,
-    // The notices of packages.json concern the repository, and would be printed again for each package.
-    ...(!url.endsWith('/packages.json') && {
+    ...(!isRoot && {
       warnings: noticesIn(document, 'warning'),
       infos: noticesIn(document, 'info'),
     }),
     revision: NOTES_REVISION,
   }
+  const saysSomething = versions.size > 0 || isObject(includes) || notes.filter || notes.advisories
   return {
     versions: [...versions.values()].reverse(),
     urls,
-    meta: limited(unmarkedJson(notes)),
+    meta: saysSomething ? limited(unmarkedJson(notes)) : '',
     hasIncludes: isObject(includes),
   }
 }

@@ -7,6 +7,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
+import { listedPackages } from './listed-packages.js'
 import { isName } from './path.js'
 
 /** The fields that list names. */
@@ -22,16 +23,17 @@ const MOST_IN_NAMES = 16 * 1024 * 1024
 export function summarize(index: unknown): Buffer {
   if (!isObject(index)) throw new RegistryError('invalid', `${INDEX} is no object`)
   const { packages, providers } = index
+  const listed = [...listedPackages(index).keys()]
   const available = stringsIn(index['available-packages'])
   const fields = JSON.stringify({
     ...Object.fromEntries(FIELDS.map((key) => [key, index[key]])),
-    packages: Boolean(packages),
+    packages: Boolean(packages) || listed.length > 0,
     'available-packages': available.length > 0,
   })
   const lineOf = (list: NameList, name: string, hash = '') =>
     isName(name.toLowerCase()) ? `${prefixOf(list, name.toLowerCase())}${/^\w{1,128}$/.test(hash) ? hash : ''}` : ''
   const names = [
-    ...Object.keys(isObject(packages) ? packages : {}).map((name) => lineOf('packages', name)),
+    ...listed.map((name) => lineOf('packages', name)),
     ...available.map((name) => lineOf('available-packages', name)),
     ...Object.entries(isObject(providers) ? providers : {}).map(([name, about]) =>
       lineOf('providers', name, hashIn(about, 'sha256')),
@@ -61,6 +63,11 @@ export class IndexSummary {
     const prefix = prefixOf(list, name)
     const at = this.#bytes.indexOf(prefix)
     return at < 0 ? undefined : this.#lineFrom(at + prefix.length)
+  }
+
+  /** The names in all lists. */
+  names(): Set<string> {
+    return new Set(this.#bytes.toString('latin1').match(/(?<=\n\w\w )\S+/g))
   }
 
   #lineFrom(start: number): string {

@@ -9,6 +9,7 @@ import { isObject, type JsonObject, stringIn, stringsIn } from '../text/json.js'
 import { isoTime } from '../text/time.js'
 import { type ComposerOffers, offersIn, readOffers } from './composer-metadata.reader.js'
 import { distOf } from './entry.js'
+import { listedPackages } from './listed-packages.js'
 import { isCommit } from './path.js'
 import { mirrorsIn, requestFor, serviceAddress } from './upstream.js'
 import type { ArchiveMirror } from './upstream-addresses.js'
@@ -67,13 +68,11 @@ async function packageAt(
 
 async function* packagesIn(
   { url }: OtherRegistry,
-  { packages }: JsonObject,
+  document: JsonObject,
   mirrors: ArchiveMirror[],
 ): AsyncGenerator<InventoryFile, void, undefined> {
-  for (const [key, entries] of Object.entries(isObject(packages) ? packages : {})) {
-    const name = key.toLowerCase()
+  for (const [name, entries] of listedPackages(document))
     yield* filesOf(name, offersIn({ packages: { [name]: entries } }, { name, url: url.href, mirrors }))
-  }
 }
 
 async function* filesOf(

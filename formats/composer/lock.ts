@@ -1,5 +1,6 @@
 /** Reads composer.lock. */
 
+import { unescape as unescaped } from 'node:querystring'
 import {
   emptyContent,
   type LockContent,
@@ -51,7 +52,9 @@ function readLock(text: string): LockContent {
 
 /** Whether the address has the form of Cairn's, names the package and version of `path`, and names no other commit. */
 function leadsTo({ dist }: JsonObject, path: string): boolean {
-  const segments = stringIn(isObject(dist) && dist.url).split(/\/|%2F/i)
+  const segments = stringIn(isObject(dist) && dist.url)
+    .split(/\/|%2F/i)
+    .map((one) => unescaped(one))
   const [named, locked] = [parseArchivePath(segments.slice(-4).join('/')), parseArchivePath(path)]
   if (!named || !locked || named.name !== locked.name || named.version !== locked.version) return false
   return named.stem === locked.stem || !isCommit(named.stem)

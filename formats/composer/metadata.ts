@@ -132,11 +132,14 @@ export function listedEntry(
 /**
  * Composer fills `%reference%` with a commit that a requirement or a lock file names. When it renews a lock file, it keeps the commit of a
  * branch only if the old and the new entry have a `source` of the same type. This one cannot be cloned, so Composer takes the archive. Its
- * type differs from a forge's `git` by a capital, which only that comparison heeds: `update mirrors` must replace a forge's entry as a whole.
+ * type is not `git`, because `update mirrors` must replace a forge's entry as a whole. `hg` is the only other type for which Composer prints
+ * commits, and for which `composer outdated` compares them.
  */
 function archiveFields(base: string, name: string, entry: JsonObject, path: string): JsonObject {
   const { takesCommits, hasSource, type, reference, shasum } = isObject(entry.dist) ? entry.dist : {}
-  const url = `${base}/${takesCommits ? path.replace(`/${reference}.`, '/%reference%.') : path}`
-  const source = hasSource ? { type: 'Git', url: `${base}/${name}.git`, reference } : undefined
+  // An export has paths of files in place of addresses.
+  const written = /^https?:/.test(base) ? encodeURI(path) : path
+  const url = `${base}/${takesCommits ? written.replace(`/${reference}.`, '/%reference%.') : written}`
+  const source = hasSource ? { type: 'hg', url: `${base}/${name}`, reference } : undefined
   return { source, dist: { type, reference, shasum, url } }
 }

@@ -49,7 +49,7 @@ export async function publish(call: RouteCall<unknown>): Promise<Reply> {
     const manifest = { package: name, version, files: [{ path, ...stored }], meta, publishedAt: target.now() }
     return { steps: [{ kind: 'publish', manifest }], isLocked: false }
   })
-  return json({ name, version, url: `${call.base}/${path}` }, position ? 201 : 200, {
+  return json({ name, version, url: `${call.base}/${encodeURI(path)}` }, position ? 201 : 200, {
     'x-checksum-sha256': stored.digest,
   })
 }

@@ -13,6 +13,7 @@ import { fieldsIn, objectsIn } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
 import { longJson } from '../text/long-json.js'
 import { parseAnswer } from '../text/upstream-answer.js'
+import type { IndexSummary } from './index-summary.js'
 import { currentVersions } from './metadata.js'
 import { askRoot, serviceAddress } from './upstream.js'
 import { compareVersions } from './version.js'
@@ -69,11 +70,21 @@ async function describe(repository: Repository, name: string): Promise<JsonObjec
 }
 
 async function searchAt(ask: AskUpstream, query: string, type: string): Promise<UpstreamMatches | undefined> {
-  const template = stringIn((await askRoot(ask))?.fields.search)
+  const root = await askRoot(ask)
+  const template = stringIn(root?.fields.search)
+  if (root && template === '' && type === '') return namesMatching(root, query)
   const encoded = (text: string) => String(new URLSearchParams({ '': text })).slice(1)
   const path = serviceAddress(template.replace('%query%', encoded(query)).replace('%type%', encoded(type)))
   const answer = path && (await parseAnswer(await ask({ path })))
   if (!isObject(answer) || !Array.isArray(answer.results)) return undefined
   const objects = objectsIn(answer.results)
   return { objects, total: typeof answer.total === 'number' ? answer.total : objects.length }
+}
+
+/** Composer itself searches a repository that has no service for it. undefined: packages.json lists no names. */
+function namesMatching(root: IndexSummary, query: string): UpstreamMatches | undefined {
+  const [names, words] = [[...root.names()], query.trim().split(/\s+/)]
+  const found = names.filter((name) => words.some((word) => name.includes(word)))
+  const objects = found.slice(0, SHOWN).map((name) => ({ name, description: '' }))
+  return names.length > 0 ? { objects, total: found.length } : undefined
 }

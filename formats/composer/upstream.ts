@@ -17,7 +17,17 @@ import { IndexSummary } from './index-summary.js'
 import { isCommit, isName, parseArchivePath } from './path.js'
 import type { ArchiveMirror } from './upstream-addresses.js'
 import { locateElsewhere, superseded } from './upstream-archives.js'
-import { includesWith, lacks, locate, providerHash, ROOT, readRoot, requireHash, summaryOf } from './upstream-index.js'
+import {
+  includesWith,
+  lacks,
+  locate,
+  providerHash,
+  ROOT,
+  readRoot,
+  requireHash,
+  summaryOf,
+  templateIn,
+} from './upstream-index.js'
 
 const BEGINNING = '1970-01-01T00:00:00.000Z'
 const MOST_MIRRORS = 5
@@ -76,9 +86,10 @@ function auditOfferIn({ 'security-advisories': given }: JsonObject): AuditOffer 
 async function parse(name: string, document: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
   const { url, base, part } = source
   const root = await readRoot(source)
-  const context = { name, url, audits: auditOfferIn(root.fields), mirrors: mirrorsIn(root.fields, base) }
-  const read = (bytes: Uint8Array) => readOffers(bytes, context, { client: 'upstreams' })
   const hash = await providerHash(source, root, name)
+  const isRoot = root.find('packages', name) !== undefined || (hash === undefined && !templateIn(root.fields, base))
+  const context = { name, url, isRoot, audits: auditOfferIn(root.fields), mirrors: mirrorsIn(root.fields, base) }
+  const read = (bytes: Uint8Array) => readOffers(bytes, context, { client: 'upstreams' })
   if (hash && url.includes(hash)) requireHash(document, hash)
   const { versions, urls, meta, hasIncludes } = await read(document)
   const includes = hasIncludes ? await includesWith(source, new IndexSummary(await summaryOf(document)), name) : []

@@ -3,7 +3,8 @@
  * version of its own, in Composer's notation for a commit: `dev-main#3f2a…`.
  */
 
-const NAMED_BRANCH = /^dev-[\w.+/=()-]{1,200}$/i
+/** Git allows more, but `#`, `,` and `%` have a meaning in requirements, rules and addresses. */
+const NAMED_BRANCH = /^dev-[\p{L}\p{M}\p{N}_.+/=()@&!'-]{1,200}$/iu
 const NUMBERED_BRANCH = /^v?(\d+(?:\.(?:\d+|[x*])){0,3})[.-]?dev$/i
 const NUMBERS = /^\d{1,5}(?:\.\d+){0,3}$/
 const DATE = /^\d{4}(?:[.:-]?\d\d){1,6}(?:[.:-]?\d{1,3}){0,2}$/

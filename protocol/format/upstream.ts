@@ -42,7 +42,10 @@ export interface UpstreamProtocol {
       upstream: Pick<DocumentSource, 'base' | 'read'>,
       maxAgeSeconds?: number,
     ): Promise<DocumentRequest | undefined>
-    /** Further documents with versions of the package. Any document may then be absent, and `parse` reads each. Default: none. */
+    /**
+     * Further documents with versions of the package. Any document may then be absent, and `parse` reads each. The first `meta` that is not
+     * empty counts, also if no document has versions any more. Default: none.
+     */
     askMore?(name: string, upstream: URL): DocumentRequest[]
     /** With `askMore`: whether a listing with this `meta` lacks what `parse` records today, so that unchanged documents are read again. */
     isOutdated?(meta: string): boolean
@@ -126,7 +129,10 @@ export interface UpstreamProtocol {
   readonly askClient?: UpstreamQuestion
   /** What the check of an upstream reads. Default: nothing, and the check says that it cannot tell. */
   readonly probe?: UpstreamProbe
-  /** The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. */
+  /**
+   * The name of a document with which this ecosystem's users end an upstream's address. The address itself is the folder of it. An address may
+   * also end in another name with the same extension, or have a query. Requests for this document then go to that address.
+   */
   readonly entry?: string
   /**
    * Whether registries of this ecosystem require tokens, issued by a server of their choice in exchange for the repository's credentials.

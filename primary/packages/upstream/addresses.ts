@@ -9,9 +9,19 @@ import type { UpstreamDocument } from './documents.js'
  */
 export function folderOf(address: string, entry?: string): URL {
   const url = new URL(address)
-  if (entry !== undefined && url.pathname.endsWith(`/${entry}`)) url.pathname = url.pathname.slice(0, -entry.length)
+  if (namesDocument(url, entry)) return new URL('.', url)
   if (!url.pathname.endsWith('/')) url.pathname += '/'
   return url
+}
+
+/** The URL to request in place of `url`. An address that names a document stands for the format's `entry`, with its own name and query. */
+export function requestedUrl(url: URL, address: string | undefined, entry: string | undefined): URL {
+  const named = entry !== undefined && address !== undefined && new URL(address)
+  return named && namesDocument(named, entry) && url.href === new URL(entry, named).href ? named : url
+}
+
+function namesDocument({ pathname }: URL, entry: string | undefined): boolean {
+  return entry !== undefined && pathname.endsWith(entry.slice(entry.lastIndexOf('.')))
 }
 
 /** The folder with everything that a format reads. Some formats have one of their own, which the administrator may leave out. */

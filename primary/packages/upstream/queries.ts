@@ -10,7 +10,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import type { UpstreamGateway } from '../../../protocol/registry/serving/upstream-questions.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
-import { folderOf } from './addresses.js'
+import { folderOf, requestedUrl } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
@@ -62,7 +62,8 @@ export class UpstreamQueries implements UpstreamGateway {
   ): Promise<UpstreamAnswer> {
     const { credentials, formats } = this.#parts
     const format = formats.find(({ name }) => name === repository.format)
-    const url = new URL(path, folderOf(address, format?.upstream?.entry))
+    const entry = format?.upstream?.entry
+    const url = requestedUrl(new URL(path, folderOf(address, entry)), address, entry)
     const scope = sourceScope(repository)
     const authorization = await credentials.authorization(scope, url.origin)
     const own = await credentials.headers(scope, url.origin)

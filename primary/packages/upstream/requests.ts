@@ -11,7 +11,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import type { Guard } from '../../network/guard.js'
-import { baseAddress } from './addresses.js'
+import { baseAddress, requestedUrl } from './addresses.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient, UpstreamReply } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
@@ -165,7 +165,8 @@ export class UpstreamRequests {
     let unavailable: unknown
     for (const one of [{ upstream: repository.upstream, url }, ...others]) {
       try {
-        return await this.#getAt(repository, one.upstream, { ...request, url: one.url })
+        const at = requestedUrl(one.url, one.upstream, format.upstream?.entry)
+        return await this.#getAt(repository, one.upstream, { ...request, url: at })
       } catch (error) {
         if (!(error instanceof RegistryError && error.kind === 'unavailable')) throw error
         unavailable ??= error

@@ -4,6 +4,7 @@
  */
 
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
+import type { OfferedVersion } from '../../../protocol/contract/records/listing.js'
 import type { OriginCheck } from '../../../protocol/format/freshness.js'
 import type { DocumentRequest, UpstreamListing } from '../../../protocol/format/upstream.js'
 import type { UpstreamReply } from './client.js'
@@ -50,13 +51,18 @@ export async function checkSplitListing(check: ListingCheck, parts: PackageListi
   // The date of a document bounds the age of undated versions, so the latest one counts.
   const modifiedMs = ({ reply }: ListingDocument) => Date.parse(lastModifiedOf(reply, now()) ?? now())
   const [newest] = all.filter(({ parsed }) => parsed?.versions.length).sort((a, b) => modifiedMs(b) - modifiedMs(a))
-  if (!newest) return unchanged
-  const whole = all.flatMap(({ parsed }) => parsed ?? []).reduce(joined)
+  const noted = all.find(({ parsed }) => parsed?.meta)
+  const reply = (newest ?? noted)?.reply
+  const listed = newest
+    ? all.flatMap(({ parsed }) => parsed ?? []).reduce(joined)
+    : noted && before && (await recordedBefore(check, parts, before))
+  if (!reply || !listed) return unchanged
+  const whole = { ...listed, meta: noted?.parsed?.meta ?? '' }
   // A client may ask for a file as soon as it is listed, so the addresses come first, and the validators last.
   const urls = check.elsewhere(whole.urls)
   const bare = { upstream: repository.upstream ?? '', etag: undefined, modified: undefined }
   await documents.put(repository.scope, name, { ...bare, urls })
-  await recordListing(check, whole, { reply: newest.reply, before }, parts)
+  await recordListing(check, whole, { reply, before }, parts)
   for (const { key, reply, parsed } of all) {
     const found = parsed?.isUnconditional ? bare : validators(repository, reply)
     const remembered = parsed ? found : { ...bare, etag: ABSENT }
@@ -73,6 +79,21 @@ async function isOutdated(
   if (!listing.isOutdated) return false
   const stored = await listings.read(name, blob, () => blobs.open(blob, repository.scope))
   return listing.isOutdated(stored.package(0, '').meta)
+}
+
+/** A package that has lost all its versions at the upstream keeps them here, but follows the upstream's notes, such as marks for malware. */
+async function recordedBefore(
+  { name, repository }: ListingCheck,
+  { listings, blobs, documents }: PackageListingParts,
+  blob: StoredBlob,
+): Promise<UpstreamListing> {
+  const stored = await listings.read(name, blob, () => blobs.open(blob, repository.scope))
+  const versions: OfferedVersion[] = []
+  for await (const { files, ...version } of stored.all())
+    versions.push({ ...version, files: files.filter((file) => 'offered' in file) })
+  const urls = new Map(Object.entries((await documentOf(documents, repository, name))?.urls ?? {}))
+  const { created, modified, meta } = stored.package(0, '')
+  return { created, modified, meta, tags: stored.tags, versions, urls }
 }
 
 async function fetchDocument(

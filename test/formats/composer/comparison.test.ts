@@ -21,7 +21,7 @@ const page = 'composer-mirrors.md'
 const INSTALLED = { files: ['vendor', 'locked.json'], unsteady: /installed\.json$|\/\.git(?:\/|$)/ }
 const ADDRESSES: ExplainedDifference = {
   matches:
-    /^file composer\.lock: [-+] (?:"(?:url|notification-url)": |"source": \{|"type": "[Gg]it",|"reference": |\},?$)/,
+    /^file composer\.lock: [-+] (?:"(?:url|notification-url)": |"source": \{|"type": "(?:git|hg)",|"reference": |\},?$)/,
   page,
   says: "The lock file has Cairn's address",
 }
@@ -100,12 +100,13 @@ async function packagist(folder: string): Promise<ComposerStandIn & { firstCommi
     'target-dir': 'Far/Old',
     extra: { 'branch-alias': { 'dev-master': '1.8.x-dev' } },
   })
+  upstream.release('far/wide', "dev-größe/it's@2")
   const firstCommit = moveBranch(upstream, 'first')
   moveBranch(upstream, 'second')
   return Object.assign(upstream, { firstCommit })
 }
 
-const REQUIRED = { 'far/lib': '^1', 'far/old': '1.8.x-dev', 'far/tool': 'dev-fix/dates' }
+const REQUIRED = { 'far/lib': '^1', 'far/old': '1.8.x-dev', 'far/tool': 'dev-fix/dates', 'far/wide': '*@dev' }
 
 for (const client of [OLD, NEW])
   compare({
@@ -123,11 +124,12 @@ for (const client of [OLD, NEW])
         files: [...INSTALLED.files, 'composer.lock'],
       },
       {
-        title: '`update --lock` keeps the commit of a branch that has moved',
+        title: '`update --lock` keeps the commit of a branch that has moved, and `outdated` reports it',
         change: (upstream) => void moveBranch(upstream, 'third'),
         async run(machine) {
           await composer(client, machine, 'update --lock')
           assert.equal(await codeOf(machine, 'far/tool'), 'second')
+          assert.match((await composer(client, machine, 'outdated')).output, /far\/tool .* ! dev-fix\/dates \w{7}/)
         },
         ...INSTALLED,
       },

@@ -419,6 +419,43 @@ describe('Composer repositories', () => {
     assert.equal((await ann('/repository/all/malware', { method: 'POST', body: '{}' })).status, 400)
   })
 
+  for (const branches of [[], ['dev-main']])
+    it(`marks for malware arrive when the upstream removes all releases and keeps ${branches.length} branches`, async () => {
+      const body = JSON.stringify({ packages: [`pkg://composer/${NAME}`] })
+      const marks = async () => (await ann('/repository/all/malware', { method: 'POST', body })).text()
+      const first = entry('1.0.0', '1')
+      offer('', first)
+      assert.doesNotMatch(await marks(), /constraint/)
+      upstream.serve(`/p2/${NAME}.json`, { packages: [], filter: { malware: [{ constraint: '1.0.0' }] } })
+      offer('~dev', ...branches.map((branch) => entry(branch, '2')))
+      assert.match(await marks(), /"constraint":"1.0.0"/)
+      assert.match(await text(`all/p2/${NAME}.json`), /"constraint":"1.0.0"/)
+      if (branches.length === 0) assert.equal((await get(`all/${archive('1.0.0', '1')}`)).status, 200)
+      offer('', first)
+      assert.doesNotMatch(await marks(), /constraint/)
+    })
+
+  it('an address may name packages.json by another name and with a query', async () => {
+    const root = { packages: { [NAME]: [entry('1.0.0', '1')] }, warning: 'About the repository' }
+    upstream.serve('/php/all.json?key=5', root)
+    await fleet.repository('far', 'composer', { type: 'remote', upstream: `${upstream.index.url}php/all.json?key=5` })
+    assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+    assert.doesNotMatch(await text(`all/p2/${NAME}.json`), /About the repository/)
+    assert.match(await text('far/search.json?q=lib'), /far\/lib/)
+  })
+
+  for (const [form, rootOf] of Object.entries({
+    'under another key': (one: object) => ({ packages: { any: [one] } }),
+    'in a list': (one: object) => ({ packages: [[one]] }),
+    'without the field packages': (one: object) => ({ [NAME]: { versions: { '1.0.0': one } } }),
+  }))
+    it(`an entry is found ${form} in packages.json, also by a search`, async () => {
+      upstream.serve('/packages.json', rootOf(entry('1.0.0', '1')))
+      assert.deepEqual(await listed(NAME), [archive('1.0.0', '1')])
+      assert.match(await text('far/search.json?q=lib'), /"results":\[\{"name":"far\/lib"/)
+      assert.match(await text('far/search.json?q=other'), /"results":\[\]/)
+    })
+
   it('a version that is only in Git is refused in words if the forge does not send it', async () => {
     offer('', entry('1.0.0', '1', { dist: undefined }))
     assert.match(await text(`all/${archive('1.0.0', '1')}`), /only in Git.*upstream_other_auth/)
@@ -617,6 +654,13 @@ describe('Composer repositories', () => {
         ?.length
     })
     assert.deepEqual(gaps, [0, 1, 1])
+  })
+
+  it('the address of a branch with other letters than ASCII is encoded, and a lock file with it is complete', async () => {
+    offer('~dev', entry('dev-größe', '1'))
+    const { packages } = JSON.parse(await text(`all/p2/${NAME}~dev.json`))
+    assert.ok(packages[NAME][0].dist.url.endsWith(archive('dev-gr%C3%B6%C3%9Fe', '1')))
+    assert.deepEqual(composer.lock?.files[0]?.read(JSON.stringify({ packages: packages[NAME] })).unchecked, [])
   })
 
   it('searches and lists show own packages first, by type, and only to those who may read them', async () => {
