@@ -7,10 +7,11 @@ import { labelOf } from '../../../protocol/format/reason.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { markOf, REVIEW_PATH, withholds } from '../../../protocol/stores/metadata/review-mark.js'
+import { refuseSealed } from '../../../protocol/stores/metadata/sealed-stage.js'
 import type { AdmissionContext } from './context.js'
 import { oneLine } from './panel.js'
 import { parentConflict } from './parents.js'
-import { freeingSteps } from './parts.js'
+import { commitSurplus, fitInOneProposal, freeingSteps, partsOf, rowsOf } from './parts.js'
 import { listingSteps } from './revisions.js'
 import { tagMoves } from './tags.js'
 import { includesFile, noteOf, shownAs, storedFiles } from './versions.js'
@@ -98,7 +99,7 @@ export function decide(
   const { repository, locks, ledger } = context
   return locks.run(repository.scope, [key], async () => {
     const version = await current(context, key, decision)
-    await locks.run(repository.scope, version.review.parts ?? [], async () => {
+    await locks.run(repository.scope, partsOf(context, version), async () => {
       const steps = await stepsFor(version)
       const { importedBy: name } = version.review
       const origin = name === undefined ? {} : { imported: { name } }
@@ -124,7 +125,10 @@ export async function approvalSteps(
   const own: Step = isRecorded
     ? { kind: 'withdraw', ...key, path: REVIEW_PATH, note, freed: note.files }
     : { kind: 'add', ...key, files: [markOf(review)], note }
-  const parts = await freeingSteps(context, review.parts ?? [])
+  const freeing = await freeingSteps(context, partsOf(context, version))
+  // The ledger would refuse the approval only after the surplus has been freed.
+  if (!fitInOneProposal(freeing)) refuseSealed(context.repository, context.metadata)
+  const parts = await commitSurplus(context, decision.by, freeing)
   return [...parts, own, ...(await tagMoves(context, version)), ...(await listingSteps(context, key))]
 }
 
@@ -153,13 +157,9 @@ async function current(
 }
 
 /** The files of a version, and those of its layers or other parts. */
-export async function filesWithParts(
-  { metadata, repository }: AdmissionContext,
-  version: ReviewedVersion,
-): Promise<RecordedFile[]> {
-  const { parts = [] } = version.review
-  const found = await Promise.all(parts.map((part) => metadata.version(repository.scope, part.package, part.version)))
-  return [version, ...found].flatMap((one) => storedFiles(one?.files ?? []))
+export async function filesWithParts(context: AdmissionContext, version: ReviewedVersion): Promise<RecordedFile[]> {
+  const parts = (await rowsOf(context, partsOf(context, version))).filter(({ removedAt }) => !removedAt)
+  return [version, ...parts].flatMap(({ files }) => storedFiles(files))
 }
 
 /** No node has the files of a quarantined version, so a rescue loses them. Throws `conflict`, and the version stays as it is. */

@@ -5,7 +5,7 @@
  */
 
 import type { Step } from '../../../protocol/contract/records/changes.js'
-import type { VersionKey, VersionReview } from '../../../protocol/contract/records/packages.js'
+import type { VersionKey, VersionRecord, VersionReview } from '../../../protocol/contract/records/packages.js'
 import { rowKey } from '../../../protocol/contract/records/rows.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { AWAITS_APPROVAL } from '../../../protocol/registry/rules/review.js'
@@ -16,6 +16,10 @@ import type { AdmissionContext } from './context.js'
 import { storedFiles } from './versions.js'
 
 const HEX_DIGEST = /[0-9a-f]{40,128}/g
+/** A data set has a part for each file. A review names no more than these, and a proposal changes no more, or the ledger would stall. */
+const MANY_PARTS = 1000
+/** More reads at once would take all connections to the database. */
+const PARALLEL_READS = 4
 
 export function isPart({ parts }: Format, name: string): boolean {
   return parts !== undefined && parts.packageOf(name) !== name
@@ -29,6 +33,36 @@ export function partsIn(format: Format, { present = [], steps }: Proposal): Vers
     .map((key) => ({ package: key.package, version: key.version }))
 }
 
+/** The parts that a review names. It names none if they are many, and the entry of its version tells them. */
+export function partsToName({ parts: support }: Format, parts: VersionKey[]): VersionKey[] {
+  return support?.composition && parts.length > MANY_PARTS ? [] : parts
+}
+
+/** The parts of a version under review: those that the review names, or else those of its entry. */
+export function partsOf({ format, repository }: AdmissionContext, version: VersionRecord): VersionKey[] {
+  const { parts = [] } = version.review ?? {}
+  if (parts.length > 0 || repository.type !== 'local') return parts
+  const uses = [...new Set(format.parts?.composition?.linksOf(version).uses)]
+  const holders = format.parts?.namesOf(version.package).filter((name) => isPart(format, name)) ?? []
+  return holders.flatMap((holder) => uses.map((part) => ({ package: holder, version: part })))
+}
+
+/** Whether one proposal can take these steps about parts. */
+export function fitInOneProposal(steps: readonly Step[]): boolean {
+  return steps.length <= MANY_PARTS
+}
+
+/** Commits steps about parts until one proposal can take the rest, and returns that rest. */
+export async function commitSurplus(
+  { ledger, repository }: AdmissionContext,
+  by: string,
+  steps: Step[],
+): Promise<Step[]> {
+  const rest = [...steps]
+  while (!fitInOneProposal(rest)) await ledger.commit({ scope: repository.scope, by, steps: rest.splice(-MANY_PARTS) })
+  return rest
+}
+
 export function withNewPartsWithheld({ repository, format, now }: AdmissionContext, { steps, by }: Proposal): Step[] {
   if (!repository.rules?.holdsNew || repository.type !== 'local') return steps
   return steps.map((step) => {
@@ -38,7 +72,10 @@ export function withNewPartsWithheld({ repository, format, now }: AdmissionConte
   })
 }
 
-/** Withholds the parts of a quarantined version that no usable version of its package needs. The caller has locked the parts. */
+/**
+ * Withholds the parts of a quarantined version that no usable version of its package needs. The caller has locked the parts. If they are
+ * many, most are withheld at once, and only the steps for the others are returned.
+ */
 export async function withholdingSteps(
   context: AdmissionContext,
   name: string,
@@ -54,9 +91,10 @@ export async function withholdingSteps(
     for (const { version } of open) if (isNamed?.(version)) needed.add(version)
   }
   const files = [markOf({ state: 'part', reasons, since, by, arrived: [] })]
-  return open
+  const steps = open
     .filter(({ version }) => !needed.has(version))
-    .map((part) => ({ kind: 'add', package: part.package, version: part.version, files }))
+    .map((part): Step => ({ kind: 'add', package: part.package, version: part.version, files }))
+  return commitSurplus(context, by, steps)
 }
 
 /** The entry of a version names its parts by their digests. It is read only once, since it can have megabytes and thousands of parts. */
@@ -98,9 +136,10 @@ export async function freeingSteps(context: AdmissionContext, parts: readonly Ve
 }
 
 /** Includes removed parts, which the same proposal restores. */
-async function rowsOf({ rows, repository }: AdmissionContext, parts: readonly VersionKey[]) {
-  const found = await Promise.all(
-    parts.map((part) => rows.get(rowKey('version', repository.scope, part.package, part.version))),
-  )
+export async function rowsOf({ rows, repository }: AdmissionContext, parts: readonly VersionKey[]) {
+  const read = (part: VersionKey) => rows.get(rowKey('version', repository.scope, part.package, part.version))
+  const found = []
+  for (let at = 0; at < parts.length; at += PARALLEL_READS)
+    found.push(...(await Promise.all(parts.slice(at, at + PARALLEL_READS).map(read))))
   return found.filter((row) => row !== undefined)
 }

@@ -31,7 +31,14 @@ import type { AdmissionContext } from './context.js'
 import { approvalSteps } from './decisions.js'
 import { type PackageView, packageView } from './package-view.js'
 import type { PanelVerdict } from './panel.js'
-import { freeingSteps, partsIn, withholdingSteps, withholdRefusedParts, withNewPartsWithheld } from './parts.js'
+import {
+  freeingSteps,
+  partsIn,
+  partsToName,
+  withholdingSteps,
+  withholdRefusedParts,
+  withNewPartsWithheld,
+} from './parts.js'
 import { listingSteps, withListingQuarantined } from './revisions.js'
 import { isAbout, tagsIn, versionOf, withoutTagMoves } from './tags.js'
 import { includesFile, isAdmitted, noteOf, shownAs, storedFiles } from './versions.js'
@@ -143,7 +150,8 @@ class PublishAdmission {
       this.#steps = [...this.#steps, ...(await listingSteps(this.#context, key))]
       return
     }
-    const review = { ...judged, tags, parts: this.#parts.length > 0 ? this.#parts : (earlier?.parts ?? []) }
+    const parts = this.#parts.length > 0 ? partsToName(format, this.#parts) : (earlier?.parts ?? [])
+    const review = { ...judged, tags, parts }
     const isNews = judged.state !== earlier?.state || reasonsOf(judged) !== reasonsOf(earlier)
     this.#steps = await withoutTagMoves(this.#context, this.#steps, key)
     if (isChanged || isReplaced || tags.length !== earlier?.tags?.length)

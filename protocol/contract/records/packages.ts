@@ -63,7 +63,7 @@ export interface VersionReview {
   tags?: string[]
   /** Held versions of the same package that this one consists of, such as the images of an index. They are released with it. */
   needs?: string[]
-  /** Its layers, or other parts that it shares with other versions. */
+  /** Its layers, or other parts that it shares with other versions. Empty if they are very many, and its entry names them. */
   parts?: VersionKey[]
   /** The version as it could be used before it got other files. A rejection brings that back. */
   before?: Manifest

@@ -400,6 +400,18 @@ describe('Hugging Face', () => {
       assert.deepEqual(await paths('held', 'we/two'), ['a', 'b'])
     })
 
+    it('a commit of thousands of files is reviewed and approved in small proposals', async (t) => {
+      const files = Object.fromEntries(Array.from({ length: 2100 }, (_, n) => [`${n}.txt`, `row ${n}`]))
+      const id = await commit('held', 'we/many', files)
+      const { scope } = fleet.ledger.state.repository('held') ?? assert.fail()
+      const { review } = (await fleet.ledger.state.version(scope, 'we/many', id)) ?? assert.fail()
+      assert.ok(JSON.stringify(review).length < 1000)
+      const proposals = t.mock.method(fleet.ledger, 'commit')
+      await decide(approve, 'we/many', id)
+      assert.ok(proposals.mock.calls.every(({ arguments: [{ steps }] }) => steps.length < 1100))
+      for (const n of [0, 999, 1500, 2099]) assert.equal(await text(`held/we/many/resolve/main/${n}.txt`), `row ${n}`)
+    })
+
     const refusals: Record<string, (name: string, version: string) => unknown> = {
       rejected: (name, version) => decide(reject, name, version),
       removed: (name, version) =>
