@@ -266,5 +266,7 @@ function hintFor(reason: string, url: string): string {
 function reasonOf(error: unknown): string {
   let last = error
   while (last instanceof Error && last.cause instanceof Error) last = last.cause
-  return last instanceof Error ? ((last as NodeJS.ErrnoException).code ?? last.message) : String(last)
+  if (!(last instanceof Error)) return String(last)
+  // The code of a DOMException, such as that of a timeout, is a number.
+  return 'code' in last && typeof last.code === 'string' ? last.code : last.message
 }

@@ -58,7 +58,8 @@ function decision(terminal: Terminal, verb: 'approve' | 'reject', done: string, 
       const client = await connect(flags, terminal)
       const route =
         verb === 'approve' ? 'POST /repositories/{key}/held/release' : 'POST /repositories/{key}/held/reject'
-      const reply = await client.call(route, { key, body: { versions, reason: flags.reason } })
+      // The approval of a large data set takes minutes.
+      const reply = await client.call(route, { key, body: { versions, reason: flags.reason }, deadlineMs: null })
       print(terminal, flags, reply, () =>
         listOf(reply.decided)
           .map(({ label }) => `${done} ${label}`)
