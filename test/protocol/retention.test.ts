@@ -140,6 +140,13 @@ const ROWS: [
     maven.grammar,
   ],
   [
+    'concerns the builds of the SNAPSHOT versions that a rule names',
+    { rules: [rule({ versions: '*-SNAPSHOT', newest: 1 })] },
+    ['1.0-20260101.120000-1 50', '1.0 40', '1.1-20260201.120000-1 30', '1.1-20260202.120000-2 20'],
+    ['1.0-20260101.120000-1', '1.1-20260201.120000-1'],
+    maven.grammar,
+  ],
+  [
     'concerns only versions without a tag, if the rule says so',
     { rules: [rule({ untagged: true, days: 1 })] },
     ['a 9 stable', 'b 8', 'c 7'],

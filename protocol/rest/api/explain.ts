@@ -229,7 +229,7 @@ async function judgement(
 ): Promise<Partial<MemberExplanation>> {
   const { repository, record } = member
   const { grammar, upstream } = over.formats.find(({ name }) => name === record.format) ?? {}
-  const version = await versionOf(repository, asked, grammar)
+  const version = (await versionOf(repository, asked, grammar)) ?? (await refusedUploadOf(over, member, asked))
   if (!version) {
     if (asked.version !== undefined)
       return { reason: `${record.key} knows ${asked.name}, and no ${asked.version} of it` }
@@ -312,6 +312,19 @@ async function newestIfRefused(
   return judged?.refused.find((one) => one.record === newest?.record)
 }
 
+/** The last upload of a moving version (`Grammar.baseOf`) that rules refuse. */
+async function refusedUploadOf(
+  { catalogue, formats }: ExplainContext,
+  { repository, record }: RepositoryMember,
+  { name, version }: AskedVersion,
+): Promise<VersionRecord | undefined> {
+  const format = formats.find((one) => one.name === record.format)
+  const baseOf = format?.grammar?.baseOf
+  if (!baseOf || version === undefined || !mayRefusePackage(repository, name)) return undefined
+  const judged = await judgedVersions(catalogue, format, repository, name)
+  return judged?.refused.findLast((one) => baseOf(one.record.version) === version)?.record
+}
+
 /** A file in an ecosystem without versions has the version ''. */
 async function versionOf(
   repository: SingleRepository,
@@ -334,7 +347,7 @@ async function writtenAs(
 ): Promise<VersionRecord | undefined> {
   return (await usableVersions(repository, name)).find((record) => {
     const shown = grammar?.version?.(record.meta) ?? record.version
-    return shown === version || grammar?.compare?.(shown, version) === 0
+    return shown === version || grammar?.baseOf?.(shown) === version || grammar?.compare?.(shown, version) === 0
   })
 }
 

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test'
 import type { RepositoryRules } from '../../../protocol/contract/records/repositories.js'
 import { ivyDescriptor, type MavenSite, mavenSite } from '../../support/maven-site.js'
 import { grant, MemoryFleet, type Send } from '../../support/memory-fleet.js'
+import { restOver } from '../../support/memory-rest.js'
 import { bytes } from '../../support/upstream.js'
 import { pom } from './jar.js'
 
@@ -133,7 +134,9 @@ describe("files outside of Maven's own layout", () => {
       }
       const statuses = (key: string) =>
         Promise.all([inMaven, inIvy, release].map(async (path) => (await get(path, key)).status))
+      const explained = () => restOver(fleet)('/repositories/own/explain?package=com.acme:lib&version=2.0-SNAPSHOT')
       assert.deepEqual(await statuses('own'), [200, 200, 200])
+      assert.equal((await explained()).allowed, true)
       const blocked = [{ name: 'com.acme:lib', versions, reason: 'broken' }]
       const own = fleet.ledger.state.repository('own') ?? assert.fail()
       await fleet.repository('own', 'maven', { ...own, rules: { ...NO_RULES, blocked } })
@@ -141,6 +144,7 @@ describe("files outside of Maven's own layout", () => {
       // Here, a path without a build means the newest one that is allowed.
       assert.deepEqual(await statuses('own'), [403, 404, 200])
       assert.deepEqual(await statuses('mirror'), [403, 403, 200])
+      assert.equal((await explained()).rule, 'blocked')
     })
 
   for (const how of ['published here', 'reserved'])
