@@ -4,7 +4,7 @@ import type { PackageFile, RecordedFile } from '../../contract/records/files.js'
 import type { Package } from '../../contract/records/packages.js'
 import { treeBytes } from '../../format/file-tree.js'
 import { inFull, type ShownVersion } from '../../registry/catalogue/reader.js'
-import type { CatalogueView } from '../../registry/catalogue/view.js'
+import { type CatalogueView, ignoreRefusal } from '../../registry/catalogue/view.js'
 import { Memo } from '../../runtime/memo.js'
 import { pace } from '../../runtime/reading/pace.js'
 import type { versionRowShape } from '../shapes/packages.js'
@@ -41,12 +41,24 @@ export async function rowOf(view: CatalogueView, entry: Package, version: ShownV
     version: label,
     id: record.version,
     tags: [...tags],
-    published_at: record.publishedAt || null,
-    ...(record.seenAt !== undefined && { first_seen_at: record.seenAt }),
+    ...(await datesOf(view, version)),
     ...(await entryFieldsOf(view, entry, version)),
     path: record.files.find(({ path }) => view.maySeeMetadata(path))?.path ?? null,
     refusal: refusal ? refusalJson(refusal) : null,
   }
+}
+
+/** A version that the upstream's index does not date has the date of its first file, once that has been fetched. */
+async function datesOf(
+  view: CatalogueView,
+  version: ShownVersion,
+): Promise<Pick<VersionRowJson, 'published_at' | 'first_seen_at'>> {
+  const { publishedAt, seenAt } = version.record
+  if (seenAt === undefined) return { published_at: publishedAt || null }
+  const offered = version.record.files.filter((file) => !isRecorded(file) && view.maySeeMetadata(file.path))
+  const files = await Promise.all(offered.map(({ path }) => view.repository.held().file(path).catch(ignoreRefusal)))
+  const [told] = files.flatMap((file) => file?.upstreamAt || []).sort()
+  return told ? { published_at: told } : { published_at: publishedAt || null, first_seen_at: seenAt }
 }
 
 async function entryFieldsOf(view: CatalogueView, entry: Package, listed: ShownVersion): Promise<EntryFields> {

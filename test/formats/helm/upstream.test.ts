@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { chart } from '../../support/chart.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
+import { restOver } from '../../support/memory-rest.js'
 import { digestOf } from '../../support/oci-registry.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream, status, tagged } from '../../support/upstream.js'
 
@@ -191,6 +192,21 @@ describe('a remote repository of charts', () => {
     await fleet.repository('pinned', 'helm', { ...record, rules: { ...rules, blocked } })
     assert.deepEqual(new Set(await statuses()), new Set([403]))
     assert.deepEqual(await tags(), ['1.9.0'])
+  })
+
+  it('shows the date of the archive for a chart that the index does not date, once that has been fetched', async () => {
+    upstream.answer(
+      '/undated/index.yaml',
+      bytes(Buffer.from('entries:\n  moss:\n  - {name: moss, version: 1.10.0, urls: [a.tgz]}\n')),
+    )
+    upstream.answer('/undated/a.tgz', bytes(archive, { 'last-modified': 'Fri, 03 Mar 2023 00:00:00 GMT' }))
+    await fleet.repository('undated', 'helm', { type: 'remote', upstream: `${upstream.url}undated` })
+    const shown = async () => (await restOver(fleet)('/repositories/undated/package/versions?package=moss')).items[0]
+    await index('undated')
+    assert.ok((await shown()).first_seen_at)
+    assert.deepEqual(Buffer.from(await (await get('/repository/undated/moss/moss-1.10.0.tgz')).arrayBuffer()), archive)
+    const { published_at, first_seen_at } = await shown()
+    assert.deepEqual([published_at, first_seen_at], ['2023-03-03T00:00:00.000Z', undefined])
   })
 
   it('blames the upstream for a page that is no index', async () => {
