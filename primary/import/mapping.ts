@@ -150,7 +150,7 @@ function plannedFor(parts: MappingParts, source: SourceRepository, key: string):
     format,
     description: settings.description?.slice(0, 4096) || undefined,
     public: settings.public ?? false,
-    redeploy: isLocal ? settings.redeploy : undefined,
+    redeploy: isLocal ? settings.redeploy : (type === 'remote' && settings.redeploy) || undefined,
     immutable_tags: isLocal ? settings.immutableTags : undefined,
     quota_bytes: (type !== 'virtual' && settings.quota) || undefined,
     settings: isLocal ? settings.format : settingsOfType(parts, source),

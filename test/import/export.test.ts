@@ -82,7 +82,7 @@ describe('cairn export', () => {
         settings: { registry_hosts: 'registry.example' },
       })
       const site = { format: 'generic', repo_type: 'remote', upstream_url: from.primaryUrl, settings: SITE }
-      await from.api('POST', '/api/v1/repositories', { key: 'generic-own-site', ...site })
+      await from.api('POST', '/api/v1/repositories', { key: 'generic-own-site', allow_redeploy: true, ...site })
       await exported('all', '*-own*')
       await importAll(to, 'all', ['all', ...trust])
     })
@@ -104,6 +104,8 @@ describe('cairn export', () => {
         ((await to.api('GET', `/api/v1/repositories/${key}`)) as { settings: object }).settings
       assert.deepEqual(await settingsOf('terraform-own-mirror'), { registry_hosts: 'registry.example' })
       assert.deepEqual(await settingsOf('generic-own-site'), SITE)
+      const site = (await to.api('GET', '/api/v1/repositories/generic-own-site')) as { allow_redeploy: boolean }
+      assert.equal(site.allow_redeploy, true)
     })
 
     it('an import counts the files of an export, and not its versions', async () => {

@@ -83,7 +83,8 @@ function settingsOf(one: NexusRepository, { hostname }: URL): SourceSettings {
     subdomain && `${subdomain}.${hostname}`,
   )
   return {
-    redeploy: policy === 'ALLOW',
+    // A proxy reports this policy, too, but does not follow replaced files for it.
+    redeploy: policy === 'ALLOW' && one.type === 'hosted',
     immutableTags: one.format === 'docker' && policy === 'ALLOW_ONCE' ? fixedTags : undefined,
     format: versions ? { version_policy: versions } : undefined,
     upstream: upstreamFor(one.support, remoteUrl),
