@@ -5,6 +5,7 @@
  *
  * The hosts after the address are those at which the registry keeps its files.
  */
+import { MACHINE_AUTHORITIES } from '../../support/authorities.js'
 import type { ComparedUpstream } from './comparison.js'
 
 export function publicUpstream(format: string): { skip: string | false; upstream(): ComparedUpstream } {
@@ -18,8 +19,10 @@ export function publicUpstream(format: string): { skip: string | false; upstream
 
 /** The variables by which this machine's clients trust the certificate of a public registry. */
 export function certificateVariables(): Record<string, string> {
-  const named = Object.entries(process.env).filter(([name]) => /^SSL_CERT_|_CA_(?:CERTS|BUNDLE)$|^PIP_CERT$/.test(name))
-  return Object.fromEntries(named.map(([name, value = '']) => [name, value]))
+  const named = Object.entries({ ...process.env, ...MACHINE_AUTHORITIES }).filter(([name]) =>
+    /^SSL_CERT_|_CA_(?:CERTS|BUNDLE)$|^PIP_CERT$/.test(name),
+  )
+  return Object.fromEntries(named.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])))
 }
 
 /** The words of a text in several lines. */
