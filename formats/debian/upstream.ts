@@ -51,10 +51,12 @@ const SUMS: readonly { field: string; hash?: HashName }[] = [
 
 const indexSets: UpstreamIndexSupport = {
   setOf,
-  documents: (set) => {
-    const folder = set === FLAT_SET ? '' : set
-    return [`${folder}InRelease`, `${folder}Release`, `${folder}Release.gpg`]
-  },
+  documents: (set) => ['InRelease', 'Release', 'Release.gpg'].map((name) => pathIn(set, name)),
+  // dpkg-scanpackages writes a flat repository without a Release file.
+  loneLists: (set) =>
+    set.startsWith('dists/')
+      ? []
+      : ['Packages', 'Sources'].map((name) => ['.gz', '.xz', '.bz2', ''].map((ending) => pathIn(set, name + ending))),
   lists: (path, document) => (path.endsWith('.gpg') ? undefined : parseRelease(path, document)),
   signed: signedRelease,
   lastingPath,
@@ -99,8 +101,8 @@ export const upstream: UpstreamProtocol = {
   whereToFind: 'The URIs in /etc/apt/sources.list.d',
   probe: {
     entry: {
-      paths: ['dists/stable/InRelease', 'dists/stable/Release', 'InRelease', 'Release'],
-      pattern: /^(?:Suite|Codename|Date|SHA256|MD5Sum):/m,
+      paths: ['dists/stable/InRelease', 'dists/stable/Release', 'InRelease', 'Release', 'Packages.gz', 'Packages'],
+      pattern: /^(?:(?:Suite|Codename|Date|SHA256|MD5Sum|Filename):|.\x8b)/m,
     },
   },
   listing: {
@@ -126,6 +128,10 @@ export const upstream: UpstreamProtocol = {
 export function isChanging(path: string): boolean {
   const isIndex = path.startsWith('dists/') || setOf(path) !== undefined || packageAt(path).package === FLAT_SET
   return isIndex && !isPackage(path) && !BY_HASH.test(path)
+}
+
+function pathIn(set: string, name: string): string {
+  return set === FLAT_SET ? name : set + name
 }
 
 /** Some upstreams keep packages beside their lists. */

@@ -161,6 +161,11 @@ export interface UpstreamIndexSupport {
   setOf(path: string): string | undefined
   /** Paths of the documents of a set, those with names of lists first. Not all of them need to exist. Empty: upstreams have no such set. */
   documents(set: string): readonly string[]
+  /**
+   * The lists that clients read if the upstream has none of these documents, each with the paths of its forms. A list is looked for only if
+   * the one before it exists. Default: such an upstream has no set.
+   */
+  loneLists?(set: string): readonly (readonly string[])[]
   /** The lists that a document names, by path; undefined: it names none, as a signature. Throws `invalid` for a malformed document. */
   lists(path: string, document: Uint8Array): ReadonlyMap<string, NamedList> | undefined
   /** The document that names the lists, with its signatures; undefined: the upstream does not sign. */

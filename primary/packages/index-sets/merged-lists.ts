@@ -136,7 +136,9 @@ export class MergedLists {
       const isRead = providers.some(isUsed)
       // A long list is not made again for packages that all lists have, unless somebody wants it.
       const isWanted = isRead || providers.every(isShort)
-      const isMade = providers.length !== 1 || text.ownEntries > 0 || (text.entries > 0 && isWanted)
+      // A document cannot name a lone list as it is, because nothing tells the sum of its unpacked text.
+      const isLone = providers.some(({ set }) => set.documents.size === 0)
+      const isMade = providers.length !== 1 || isLone || text.ownEntries > 0 || (text.entries > 0 && isWanted)
       const last = providers.at(-1)
       const rivals = last ? this.#rivals.before(last, hiding) : []
       const isNeeded = isMade || isRead

@@ -12,6 +12,7 @@ import type {
 } from '../../../protocol/format/index-set.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { isOutage, unlessLate } from '../../../protocol/registry/kinds/checks.js'
+import { loneListsOf } from '../../../protocol/registry/kinds/lone-lists.js'
 import { unlessSilent } from '../../../protocol/registry/kinds/silence.js'
 import { addsNothing } from '../../../protocol/registry/kinds/virtual/merged-sets.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -34,7 +35,7 @@ export interface IndexMergingParts {
   merging: MergeSupport
   packages: PackageSource
   merges: (name: string) => boolean
-  metadata: Pick<Metadata, 'version' | 'versions' | 'allVersions' | 'files'>
+  metadata: Pick<Metadata, 'version' | 'versions' | 'allVersions' | 'file' | 'files'>
   blobs: Pick<Blobs, 'open'>
   onYoung: MergedListsParts['onYoung']
   /** Called with the reason when a member is left out. */
@@ -138,9 +139,12 @@ export class IndexMerging {
 
   /** Whether a member has removed the set that a generation was made from, as it does if new keys refuse the set. */
   async hasLostSource(set: string, notes: MemberNotes): Promise<boolean> {
-    for (const { record } of this.#parts.members) {
+    const { members, metadata, upstream } = this.#parts
+    for (const { record } of members) {
       const isSource = hasAnswered(record.scope, notes) && !notes.absent?.includes(record.scope)
-      if (isSource && !(await this.#parts.metadata.version(record.scope, set, ''))) return true
+      if (!isSource || (await metadata.version(record.scope, set, ''))) continue
+      if ((await loneListsOf(record, upstream, set, (path) => metadata.file(record.scope, path))).length === 0)
+        return true
     }
     return false
   }

@@ -10,6 +10,7 @@ import {
 } from '../../../protocol/format/index-set.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { ignoreMissing } from '../../../protocol/registry/kinds/checks.js'
+import { loneListsOf } from '../../../protocol/registry/kinds/lone-lists.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -48,7 +49,7 @@ export async function readUpstreamSet(
     await member.file(paths[0] ?? set).catch(ignoreMissing)
     recorded = await read()
   }
-  if (!recorded) return undefined
+  if (!recorded) return readLoneLists(member, set, support)
   const held = new Map(
     recorded.files.flatMap((file): [string, RecordedFile][] => ('digest' in file ? [[file.path, file]] : [])),
   )
@@ -99,6 +100,22 @@ export async function readUpstreamSet(
     return member.open(file)
   }
   return { member, documents, lists, isUsed, hasDelivered, open }
+}
+
+async function readLoneLists(
+  member: SingleRepository,
+  set: string,
+  support: UpstreamIndexSupport,
+): Promise<RecordedSet | undefined> {
+  const files = await loneListsOf(member.record, support, set, (path) => member.file(path))
+  if (files.length === 0) return undefined
+  const lists = new Map(files.map((file) => [file.path, file]))
+  const open = async (path: string) => {
+    const file = lists.get(path)
+    if (!file) throw new RegistryError('missing', `The upstream of ${member.key} does not have ${path}`)
+    return member.open(file)
+  }
+  return { member, documents: new Map(), lists, isUsed: (path) => lists.has(path), hasDelivered: true, open }
 }
 
 function otherForms(path: string, lists: UpstreamSet['lists'], merging: MergeSupport): string[] {

@@ -32,6 +32,7 @@ import { forgeRefusal, isAtForge } from './forges.js'
 import { gunzippedBody, isGzippedInTransit } from './gzipped-body.js'
 import { convertedBody, locateFile, locatorOf, replyWith } from './located-files.js'
 import { PartSources } from './part-sources.js'
+import type { ReplacedFiles } from './replaced-files.js'
 import {
   blamingUpstream,
   conditionalHeaders,
@@ -54,6 +55,7 @@ export interface UpstreamFilesParts {
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
+  replaced: Pick<ReplacedFiles, 'compareLists'>
   describeSiteFile: (arrival: SiteArrival) => Promise<SiteRecord>
   metadata: Pick<Metadata, 'file' | 'stamp' | 'version' | 'versions'>
   ledger: { commit(proposal: Proposal): Promise<unknown> }
@@ -380,6 +382,9 @@ export class UpstreamFiles {
       ? { kind: 'hold', package: name, version, file }
       : { kind: 'publish', manifest: { package: name, version, files: [file], meta, publishedAt: now() } }
     if (format.upstream?.listing?.sections) await this.#parts.sections.noteUse(repository, name)
+    // A list that no document names arrives here, and not with an index set.
+    const { indexSets } = format.upstream ?? {}
+    if (indexSets) await this.#parts.replaced.compareLists(repository, indexSets, [file])
     const redeploy = wanted.isReplaced || isMutable(repository, format, path) ? { redeploy: true } : {}
     try {
       await ledger.commit({ scope, steps: [step, ...steps], by, ...redeploy })

@@ -71,6 +71,7 @@ export class UpstreamIndexSets {
   /** The last piece of work on each set. The next one waits for it. */
   readonly #turns = new Map<string, Promise<unknown>>()
   readonly #readAtMs = lru<number>(REMEMBERED)
+  readonly #lackedAtMs = lru<number>(REMEMBERED)
   /** The lists that documents name, by digest of the document. */
   readonly #named = lru<NamedLists>(REMEMBERED)
   /** The ETags of large documents, by scope and URL. */
@@ -89,14 +90,18 @@ export class UpstreamIndexSets {
     if (repository.snapshot) return this.#fetchLate(set, path)
     const isDocument = support.documents(name).includes(path)
     const isKnown = (await this.#recorded(set)) !== undefined
+    // A client that has just found no documents tries each form of a list.
+    if (!isDocument && !isKnown && this.#isRecent(set, this.#lackedAtMs)) return false
     try {
       if (isDocument || !isKnown) await this.#inTurn(set, () => this.#refresh(set))
     } catch (error) {
       // The primary may have stopped between a change of keys and `removeUntrusted`.
       if (error instanceof RegistryError && error.code === UNTRUSTED)
         await this.#inTurn(set, () => this.#removeIfUntrusted(set))
+      ignoreMissing(error)
+      this.#lackedAtMs.set(keyOf(set), Date.parse(this.#parts.now()))
       // Lists without a document are passed on like other files.
-      if (isDocument || !(error instanceof RegistryError) || error.kind !== 'missing') throw error
+      if (isDocument) throw error
       return false
     }
     return isDocument || this.#fetchList(set, path)
@@ -128,7 +133,7 @@ export class UpstreamIndexSets {
       await this.#verify(set, documents, this.#listsIn(set, documents) ?? new Map(), recorded.publishedAt)
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
-      this.#readAtMs.delete(`${repository.scope}\0${name}`)
+      this.#readAtMs.delete(keyOf(set))
       await this.#commit(repository, { kind: 'remove', package: name, version: '' })
     }
   }
@@ -142,8 +147,8 @@ export class UpstreamIndexSets {
     return this.#parts.metadata.version(repository.scope, name, '')
   }
 
-  #inTurn<T>({ repository, name }: IndexSet, work: () => Promise<T>): Promise<T> {
-    const key = `${repository.scope}\0${name}`
+  #inTurn<T>(set: IndexSet, work: () => Promise<T>): Promise<T> {
+    const key = keyOf(set)
     const done = (this.#turns.get(key) ?? Promise.resolve()).then(work, work)
     this.#turns.set(key, done)
     const forget = () => void (this.#turns.get(key) === done && this.#turns.delete(key))
@@ -152,10 +157,8 @@ export class UpstreamIndexSets {
   }
 
   async #refresh(set: IndexSet): Promise<void> {
-    const key = `${set.repository.scope}\0${set.name}`
     const nowMs = Date.parse(this.#parts.now())
-    const recentMs = Math.min(RECENT_MS, (set.repository.metadataTtlSeconds ?? Number.POSITIVE_INFINITY) * 1000)
-    if (nowMs - (this.#readAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < recentMs) return
+    if (this.#isRecent(set, this.#readAtMs)) return
     for (let attempt = 1; !(await this.#readGeneration(set, attempt === ATTEMPTS)); attempt++) {
       if (attempt === ATTEMPTS)
         throw new RegistryError('upstream', `The upstream's indexes ${set.name} do not agree with each other`, {
@@ -163,7 +166,12 @@ export class UpstreamIndexSets {
         })
       await setTimeout(AGAIN_MS)
     }
-    this.#readAtMs.set(key, nowMs)
+    this.#readAtMs.set(keyOf(set), nowMs)
+  }
+
+  #isRecent(set: IndexSet, times: { get(key: string): number | undefined }): boolean {
+    const recentMs = Math.min(RECENT_MS, (set.repository.metadataTtlSeconds ?? Number.POSITIVE_INFINITY) * 1000)
+    return Date.parse(this.#parts.now()) - (times.get(keyOf(set)) ?? Number.NEGATIVE_INFINITY) < recentMs
   }
 
   /** False: the upstream is just replacing the set. `isLast`: it had enough time for that. */
@@ -393,6 +401,10 @@ export class UpstreamIndexSets {
   async #commit({ scope }: RepositoryRecord, ...steps: Step[]): Promise<void> {
     await this.#parts.ledger.commit({ scope, steps, by: this.#parts.by, redeploy: true })
   }
+}
+
+function keyOf({ repository, name }: IndexSet): string {
+  return `${repository.scope}\0${name}`
 }
 
 function untrusted({ key }: RepositoryRecord, set: string, reason?: string): RegistryError {

@@ -7,7 +7,7 @@
 
 import { type Change, FLEET } from '../../contract/records/changes.js'
 import type { PackageFile, RecordedFile } from '../../contract/records/files.js'
-import type { Manifest, Package } from '../../contract/records/packages.js'
+import { isIndexSet, type Manifest, type Package } from '../../contract/records/packages.js'
 import { type RowKey, type RowWrite, rowKey, type Table, type Tables } from '../../contract/records/rows.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { matchesWithExceptions } from '../../runtime/glob.js'
@@ -92,8 +92,8 @@ export function isKnownChange({ kind }: { kind: string }): boolean {
 export function changedPackage(change: Change): string | undefined {
   if (change.kind === 'publish') return change.manifest.package
   if (change.kind === 'repository' || change.kind === 'access') return undefined
-  // The upstream's listing does not change when one of its files is stored here.
-  if (change.kind === 'hold') return undefined
+  // The upstream's listing does not change when one of its files is stored here, unless that file is a list of packages itself.
+  if (change.kind === 'hold' && !isIndexSet(change.package)) return undefined
   return change.package
 }
 

@@ -66,8 +66,7 @@ async function writeVendors(archive: Archive, version: string, content = version
   await write('obs/home:/me/', { Packages: await listOf('in-obs', './amd64/FILE', 'obs/home:/me') })
   await write('binary/', { 'Packages.bz2': await listOf('in-folder', 'binary/FILE') })
   await write('gpu/22.04/', { 'Packages.gz': await listOf('above', '../shared/FILE', 'gpu/22.04') })
-  // A rebuild in a repository without a Release file is a known problem.
-  if (content === version) await write('bare/', { 'Packages.gz': await listOf('bare', './FILE', 'bare') }, {})
+  await write('bare/', { 'Packages.gz': await listOf('bare', './FILE', 'bare') }, {})
   const fields = ['Suite: stable', 'Components: updates/main', 'Architectures: amd64']
   const lists = { 'main/binary-amd64/Packages.bz2': await listOf('patched', 'pool/updates/FILE') }
   await write('dists/stable/updates/', lists, { fields, isDetached: true })

@@ -10,6 +10,7 @@ import { type MemberNotes, OUTDATED_INDEX, type UpstreamIndexSupport } from '../
 import type { SingleRepository } from '../../../format/repository.js'
 import { sourceScope } from '../../../stores/snapshots/snapshot.js'
 import { ignoreMissing, ignoreOutage, isOutage, unlessLate } from '../checks.js'
+import { loneListsOf } from '../lone-lists.js'
 import { SILENT_MS } from '../silence.js'
 import type { ListedFiles } from './listed-files.js'
 
@@ -137,12 +138,13 @@ export class MergedSets {
 
   /** Reads the first document that the upstream has, so it is asked as often as when clients read it directly. False: it has no such set. */
   async #ask(member: SingleRepository, set: string): Promise<boolean> {
+    const { support } = this.#parts
     try {
-      for (const path of this.#parts.support.documents(set)) if (await member.file(path)) return true
+      for (const path of support.documents(set)) if (await member.file(path)) return true
     } catch (error) {
       ignoreMissing(error)
     }
-    return false
+    return (await loneListsOf(member.record, support, set, (path) => member.file(path))).length > 0
   }
 }
 
