@@ -40,15 +40,19 @@ export const conda: Format = {
   routes: [
     read(
       '/:subdir/repodata_shards.msgpack.zst',
-      async (call) => redirectIfLate(call.request, (await shards()).readShardIndex(call)),
+      (call) => redirectIfLate(call.request, async () => (await shards()).readShardIndex(call)),
       INDEX,
     ),
     read(
       '/:subdir/shards/:shard',
-      async (call) => redirectIfLate(call.request, (await shards()).readShard(call)),
+      (call) => redirectIfLate(call.request, async () => (await shards()).readShard(call)),
       INDEX,
     ),
-    read('/:subdir/:index', async (call) => redirectIfLate(call.request, (await repodata()).readRepodata(call)), INDEX),
+    read(
+      '/:subdir/:index',
+      (call) => redirectIfLate(call.request, async () => (await repodata()).readRepodata(call)),
+      INDEX,
+    ),
     read('/:document*', readDocument, { whole: true, params: { document: CHANNEL_DOCUMENT } }),
     write('PUT', '/:name/:subdir/:file', async (call) => (await changes()).publish(call), OF_PATH),
     write('PUT', '/:file', async (call) => (await changes()).publish(call), OF_FILE),

@@ -24,25 +24,39 @@ interface RedirectsOfClient {
 
 /** pixi has the lowest limit among conda's clients. */
 const OF_CONDA: RedirectsOfClient = { most: 9, waitMs: 25_000, status: 307, path: '' }
+const AGAIN_MS = 1000
 const NOT_READY = 'The index of the upstream is still being read. The work goes on; try again in a minute'
 
-/** Redirects the client to the same address if the reply is late. The next request joins the work that is under way. */
+/** Redirects the client to the same address if the reply is late. Each further call of `answer` joins the work that is under way. */
 export async function redirectIfLate<Ready>(
   { query }: Pick<HttpRequest, 'query'>,
-  reply: Promise<Ready>,
+  answer: () => Promise<Ready>,
   { most, waitMs, status, path } = OF_CONDA,
 ): Promise<Ready | Reply> {
-  try {
-    const ready = await unlessLate(reply, waitMs)
-    if (ready !== AWAY) return ready
-  } catch (error) {
-    if (!isUnanswered(error)) throw error
-  }
+  let isOver = false
+  const reply = untilAnswered(answer, () => isOver)
+  const ready = await unlessLate(reply, waitMs).finally(() => {
+    isOver = true
+  })
+  if (ready !== AWAY) return ready
   const parameters = new URLSearchParams(query)
   const waited = Number(parameters.get('waited')) || 0
   if (waited >= most) throw new RegistryError('unavailable', NOT_READY, { retryAfter: 2 })
   parameters.set('waited', String(waited + 1))
   return text(NOT_READY, status, { location: `${path}?${parameters}`, 'cache-control': 'no-store' })
+}
+
+/** The primary ends a node's request after a while, although the work goes on. That must not use up one of the client's few redirects. */
+async function untilAnswered<Ready>(answer: () => Promise<Ready>, isOver: () => boolean): Promise<Ready | typeof AWAY> {
+  while (!isOver()) {
+    try {
+      return await answer()
+    } catch (error) {
+      if (!isUnanswered(error)) throw error
+    }
+    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS).unref())
+  }
+  return AWAY
 }
 
 /** Like `call.send`, for an index of apt, dnf or apk. apt and apk resolve no address that does not begin with a slash. */
@@ -52,8 +66,8 @@ export function sendIndex(
   redirects: Pick<RedirectsOfClient, 'most' | 'waitMs'>,
   headers?: Parameters<RouteCall['send']>[1],
 ): Promise<Reply | undefined> {
-  const reply = call.send(path, headers)
-  if (!call.repository.upstream) return reply
+  const send = () => call.send(path, headers)
+  if (!call.repository.upstream) return send()
   const { pathname } = new URL(`${call.base}/${encodePath(path)}`)
-  return redirectIfLate(call.request, reply, { ...redirects, status: 302, path: pathname })
+  return redirectIfLate(call.request, send, { ...redirects, status: 302, path: pathname })
 }
