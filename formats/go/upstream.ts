@@ -9,6 +9,7 @@ import type { DocumentSource, UpstreamProtocol } from '../../protocol/format/ups
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
+import { checkBeginning } from '../text/checked-beginning.js'
 import { isObject, parseJson } from '../text/json.js'
 import { plausibleTime } from '../text/time.js'
 import { parseModuleFile, pathOf } from './address.js'
@@ -36,6 +37,11 @@ export const upstream: UpstreamProtocol = {
     packageOf: (path) => fileAt(path)?.package,
     unlisted: (path) => fileAt(path)?.version,
     datedBy: ({ package: module, version }) => [pathOf(module, version, 'mod'), pathOf(module, version, 'info')],
+  },
+  checkFile: async (path, body) => {
+    // A go.mod may have any text, even none.
+    if (path.startsWith('sumdb/') || path.endsWith('.mod')) return
+    await checkBeginning(path, body, path.endsWith('.zip') ? /^PK/ : /"Version"/i)
   },
   mutable: (path) => fileAt(path)?.changes ?? false,
   dateBeside: (path) =>

@@ -4,11 +4,15 @@
  */
 
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
+import { checkBeginning } from '../text/checked-beginning.js'
 import { factsOf, textOr } from '../text/facts.js'
 import { readGemInfo, urlOf } from './gem-info.reader.js'
 import { readSpecYaml } from './gemspec.reader.js'
-import { isList, LISTS } from './lists.js'
+import { isList, LISTS, NAMES } from './lists.js'
 import { gemInFile, isName, versionKey } from './name.js'
+
+/** The beginning of a list of all gems: that of the compact index, or gzip's. */
+const LIST = /^(?:created_at:|---|.\x8b)/s
 
 export const upstream: UpstreamProtocol = {
   factsIn: async ({ path, entry }) => {
@@ -19,7 +23,7 @@ export const upstream: UpstreamProtocol = {
   },
   whereToFind: '“gem sources” prints it',
   askClient: { command: 'gem', args: ['sources'], address: /^(https?:\S+)/m },
-  probe: { entry: { paths: ['versions', 'specs.4.8.gz'], pattern: /^(?:created_at:|---|.\x8b)/s } },
+  probe: { entry: { paths: ['versions', 'specs.4.8.gz'], pattern: LIST } },
   listing: {
     ask: (name) => (isName(name) ? { path: `info/${name}` } : undefined),
     parse: async (name, document, _, recorded) => {
@@ -41,5 +45,7 @@ export const upstream: UpstreamProtocol = {
       return gem && gem.name === folder ? { version: versionKey(gem), url: urlOf(path) } : undefined
     },
   },
+  // Some servers send the names without a head.
+  checkFile: async (path, body) => (isList(path) && path !== NAMES ? checkBeginning(path, body, LIST) : undefined),
   mutable: isList,
 }

@@ -1,12 +1,15 @@
 /** Gem servers as upstreams: old and new pages of the compact index, cooldowns, and an upstream that is gone. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { upstream } from '../../../formats/rubygems/upstream.js'
 import type { DocumentSource } from '../../../protocol/format/upstream.js'
 import { type Listening, serve } from '../../../protocol/http/engine/server.js'
 import { text } from '../../../protocol/http/reply.js'
 import { MemoryFleet, type Send } from '../../support/memory-fleet.js'
 import { ORIGIN } from '../../support/request.js'
+
+const PACKED = gzipSync('a list')
 
 const SUM = 'a'.repeat(64)
 const parse = async (page: string) => upstream.listing?.parse('moss', Buffer.from(page), {} as DocumentSource)
@@ -44,9 +47,9 @@ describe('a remote repository', () => {
   let server: Listening
   let send: Send
   before(async () => {
-    const pages: Record<string, string> = {
+    const pages: Record<string, string | Buffer> = {
       '/versions': '---\nmoss 1.0.0,1.1.0 0123\n',
-      '/specs.4.8.gz': 'a packed list',
+      '/specs.4.8.gz': PACKED,
       '/info/moss': [
         '---',
         `1.0.0 |checksum:${SUM},created_at:2025-12-01T00:00:00Z`,
@@ -54,7 +57,7 @@ describe('a remote repository', () => {
       ].join('\n'),
     }
     server = await serve({ host: '127.0.0.1', port: 0, publicUrls: [], trustedProxies: [] }, async ({ path }) =>
-      pages[path] === undefined ? text('', 404) : text(pages[path]),
+      pages[path] === undefined ? text('', 404) : { status: 200, headers: {}, body: pages[path] },
     )
     fleet = await MemoryFleet.open()
     const rules = { cooldownDays: 7, cooldownExceptions: [], blocked: [], reservedNames: [], mergedNames: [] }
@@ -71,7 +74,8 @@ describe('a remote repository', () => {
   })
 
   it('passes lists of all gems on as they are', async () => {
-    assert.equal(await (await send(`${ORIGIN}/repository/far/specs.4.8.gz`)).text(), 'a packed list')
+    const list = await (await send(`${ORIGIN}/repository/far/specs.4.8.gz`)).arrayBuffer()
+    assert.deepEqual(Buffer.from(list), PACKED)
   })
 
   it('goes on with the list that it has when its upstream is gone', async () => {

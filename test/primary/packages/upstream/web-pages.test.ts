@@ -27,7 +27,7 @@ describe('a web page from an upstream', () => {
     usual = status(404)
     upstream = await scriptedUpstream((...request) => usual(...request))
     fleet = await MemoryFleet.open()
-    for (const format of ['rubygems', 'maven', 'nuget', 'generic'])
+    for (const format of ['rubygems', 'maven', 'nuget', 'generic', 'go'])
       await fleet.repository(format, format, { type: 'remote', upstream: upstream.url, metadataTtlSeconds: 0 })
   })
   afterEach(async () => {
@@ -58,6 +58,24 @@ describe('a web page from an upstream', () => {
       assert.equal(await (await get('maven', JAR)).text(), 'the jar')
     })
   }
+
+  for (const [format, path, real] of [
+    ['rubygems', 'versions', String(GEMS)],
+    ['go', 'example.com/moss/@latest', '{"Version":"v1.0.0"}'],
+    ['go', 'example.com/moss/@v/v1.0.0.info', '{"Version":"v1.0.0"}'],
+    ['go', 'example.com/moss/@v/v1.0.0.zip', 'PK and the rest'],
+  ] as const)
+    it(`is not stored as ${path} when it is plain text, an error in JSON or empty`, async () => {
+      const excuses = ['Down for maintenance', '{"error":"busy"}', '']
+      const served = async (text: string) => {
+        upstream.answer(`/${path}`, bytes(Buffer.from(text)))
+        fleet.nowMs += 61_000
+        const reply = await get(format, path)
+        return reply.ok ? reply.text() : reply.status
+      }
+      for (const excuse of excuses) assert.equal(await served(excuse), 502)
+      for (const text of [real, ...excuses]) assert.equal(await served(text), real)
+    })
 
   it('is not remembered as the service index of a NuGet registry', async () => {
     const versions = () => get('nuget', 'v3/package/moss/index.json')
