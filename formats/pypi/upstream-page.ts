@@ -91,16 +91,29 @@ const TOP = 64 * 1024
 function readHtml(name: string, text: string, address: URL): Page {
   const links: PageLink[] = []
   const said = new Map<string, string>()
+  const [word = name] = name.split('-')
   let base: URL | undefined
+  let hasFiles = false
   for (const tag of htmlTags(text, TAGS)) {
     checkCount(links)
-    if (tag.name === 'a') links.push(...(htmlLink(tag, base ?? address) ?? []))
-    else if (tag.name === 'base') base ??= linkFrom(address, tag.attributes.get('href'))
+    if (tag.name === 'a') {
+      // A flat page is read once for each project, and most of its links are those of others.
+      if (
+        hasFiles &&
+        decoded(tag.attributes.get('href') ?? '')
+          ?.toLowerCase()
+          .includes(word) === false
+      )
+        continue
+      const [link] = htmlLink(tag, base ?? address) ?? []
+      if (link) links.push(link)
+      hasFiles ||= DISTRIBUTION.test(link?.file ?? '')
+    } else if (tag.name === 'base') base ??= linkFrom(address, tag.attributes.get('href'))
     else said.set(tag.attributes.get('name') ?? '', tag.attributes.get('content') ?? '')
   }
   const api = said.get('pypi:repository-version')
   checkApi(api)
-  if (api === undefined && !links.some(({ file }) => DISTRIBUTION.test(file)) && !isEmptyList(name, text.slice(0, TOP)))
+  if (api === undefined && !hasFiles && !isEmptyList(name, text.slice(0, TOP)))
     throw new RegistryError('upstream', `The upstream sent a web page that does not list the files of ${name}`)
   return { links, status: writeStatus(said.get('pypi:project-status'), said.get('pypi:project-status-reason')) }
 }
