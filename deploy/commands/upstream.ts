@@ -21,10 +21,12 @@ export function upstreamCommand(terminal: Terminal): Command {
     rest('check <key>', 'POST /upstreams/{key}/check', {
       summary: 'find out whether an upstream can be used, with the credentials of the repository',
       arguments: { key: 'repository' },
-      says: ({ status, is_usable, finding }, { key }) =>
-        status === null || is_usable === false
-          ? ''
-          : `The upstream of ${key} answers ${status}${finding ? `. ${finding}` : ''}`,
+      says: ({ status, is_usable, finding }, { key }) => {
+        if (status === null || is_usable === false) return ''
+        // Many usable upstreams have nothing at their own address.
+        const told = is_usable && status !== 200 ? '' : ` ${status}`
+        return `The upstream of ${key} answers${told}${finding ? `. ${finding}` : ''}`
+      },
       after: ({ status, reason, is_usable, finding }, { key }) => {
         if (status === null) throw new RegistryError('unavailable', `The upstream of ${key} does not answer: ${reason}`)
         if (is_usable === false)

@@ -30,13 +30,8 @@ export function listedSubject(reference: string): string | undefined {
 
 export const upstream: UpstreamProtocol = {
   whereToFind: 'https:// and the host of the registry, such as https://registry.example',
-  probe: {
-    entry: {
-      paths: [''],
-      pattern: /^\s*(?:\{(?!\s*"errors?")|true|$)/,
-      isRequired: ({ pathname }) => pathname.endsWith('/v2/'),
-    },
-  },
+  // Registries in a bucket or behind a proxy may serve images and nothing at /v2/.
+  probe: { entry: { paths: [''], pattern: /^\s*(?:\{(?!\s*"errors?")|true|$)/ } },
   isUndated: true,
   listing: {
     ask: (name) => (isName(name) ? { path: `${name}/tags/list?n=${TAGS_AT_ONCE}` } : undefined),

@@ -8,7 +8,7 @@ import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
 import { parseFilename } from './filename.js'
-import { flatPageWith, namesPage } from './flat-page.js'
+import { firstOnFlatPage, flatPageWith, namesPage } from './flat-page.js'
 import { checkName, normalName } from './name.js'
 import { readProjectPage } from './project-page.reader.js'
 
@@ -21,7 +21,7 @@ export const upstream: UpstreamProtocol = {
   whereToFind: '“pip install --help” names it as the default of --index-url',
   // The help shows the configured address, or pip's own.
   askClient: { command: 'python3', args: ['-m', 'pip', 'download', '--help'], address: /default:?\s+(https?:[^\s)]+)/ },
-  probe: { sample: 'six' },
+  probe: { sample: 'six', findSample: firstOnFlatPage },
   listing: {
     /** The upstream URL is the value of pip's --index-url. If it has no path, /simple/ is added. */
     ask: (name, { pathname }) =>

@@ -12,4 +12,9 @@ export interface UpstreamProbe {
   }
   /** A small package that the ecosystem's public registry has. Its listing is read if there is no entry document. */
   sample?: string
+  /** A package that the upstream itself names, for upstreams that lack the sample. Throws `upstream` or `invalid`. */
+  findSample?(upstream: {
+    base: string
+    read(path: string, maxAgeSeconds: number): Promise<Uint8Array | undefined>
+  }): Promise<string | undefined>
 }

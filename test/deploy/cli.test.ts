@@ -801,6 +801,12 @@ describe('identity providers, trust rules and access', () => {
     assert.match(err, /only visitors without a log-in\. Every account keeps/)
   })
 
+  it('upstream check does not show the 404 at the own address of a usable upstream', async () => {
+    answering(200, { status: 404, reason: null, is_usable: true, finding: 'Cairn can read its Release' })
+    const { out } = await run('upstream', 'check', 'apt')
+    assert.equal(out.trim(), 'The upstream of apt answers. Cairn can read its Release')
+  })
+
   it('upstream check fails for an upstream that answers, but cannot be used', async () => {
     answering(200, { status: 200, reason: null, is_usable: false, finding: 'The upstream feed has no index.json' })
     const { code, out, err } = await run('upstream', 'check', 'choco')

@@ -6,7 +6,7 @@
 import { constants, gunzipSync } from 'node:zlib'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { siteOf } from '../../../protocol/format/download-site.js'
-import type { UpstreamProtocol } from '../../../protocol/format/upstream.js'
+import type { DocumentRequest, UpstreamProtocol } from '../../../protocol/format/upstream.js'
 import type { UpstreamProbe } from '../../../protocol/format/upstream-probe.js'
 import { REPLACED_FILES } from '../../../protocol/registry/kinds/remote/replaced.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -72,15 +72,16 @@ async function verdictOn(
   repository: RepositoryRecord,
   upstream: UpstreamProtocol,
 ): Promise<ProbeVerdict> {
-  const { entry, sample } = siteOf(repository, upstream)?.probe ?? upstream.probe ?? {}
+  const { entry, sample, findSample } = siteOf(repository, upstream)?.probe ?? upstream.probe ?? {}
   const base = parts.requests.baseOf(repository)
+  const source = parts.sideDocuments.sourceOf(repository, '')
   const absent: string[] = []
   if (entry) {
     let isRefused = false
     for (const path of new Set([...(await documentsInUse(parts, repository, upstream)), ...entry.paths])) {
       const status = await readEntry(parts, repository, entry, path)
       if (status === 200) {
-        await blamingUpstream(base, () => upstream.listing?.locate?.(parts.sideDocuments.sourceOf(repository, '')))
+        await blamingUpstream(base, () => upstream.listing?.locate?.(source))
         return { isUsable: true, finding: `Cairn can read its ${path || base.pathname}` }
       }
       isRefused ||= REFUSALS.has(status)
@@ -93,9 +94,12 @@ async function verdictOn(
   }
   if (sample !== undefined) {
     const known = await parts.metadata.packages(repository.scope, { limit: 1, withListed: true })
-    for (const name of new Set([...known.map((one) => one.name), sample]))
-      if (await readSample(parts, repository, upstream, name))
-        return { isUsable: true, finding: `Cairn can read its versions of ${name}` }
+    const readable = async (name: string | undefined) =>
+      name !== undefined && (await readSample(parts, repository, upstream, name)) ? name : undefined
+    let name: string | undefined
+    for (const one of new Set([...known.map((one) => one.name), sample])) name ??= await readable(one)
+    name ??= await readable(await blamingUpstream(base, () => findSample?.(source)))
+    if (name !== undefined) return { isUsable: true, finding: `Cairn can read its versions of ${name}` }
     absent.push(`package ${sample}`)
   }
   const lacking =
@@ -157,12 +161,19 @@ async function readSample(
   name: string,
 ): Promise<boolean> {
   const base = requests.baseOf(repository)
-  const located = await blamingUpstream(base, () => listing?.locate?.(sideDocuments.sourceOf(repository, name), name))
-  const question = listing?.ask(name, located ?? base)
-  if (!listing || !question) return false
-  const headers = { 'accept-encoding': 'gzip', ...question.headers }
-  const reply = await requests.get(repository, { subject: name, url: new URL(question.path, base), headers })
-  if (isAbsent(reply)) return false
+  const others = sideDocuments.sourceOf(repository, name)
+  const request = async (question: DocumentRequest | undefined) => {
+    if (!question) return undefined
+    const headers = { 'accept-encoding': 'gzip', ...question.headers }
+    const reply = await requests.get(repository, { subject: name, url: new URL(question.path, base), headers })
+    return isAbsent(reply) ? undefined : { question, reply }
+  }
+  const located = await blamingUpstream(base, () => listing?.locate?.(others, name))
+  const found =
+    (await request(listing?.ask(name, located ?? base))) ??
+    (await request(await blamingUpstream(base, () => listing?.askInstead?.(name, others))))
+  if (!listing || !found) return false
+  const { question, reply } = found
   const document = await readDocument(reply, SAMPLE_BYTES, ANSWER_MS)
   const source = sideDocuments.contextOf(repository, name, reply, question.headers)
   const { versions, tags } = await blamingUpstream(reply.url, () => listing.parse(name, document, source))

@@ -132,7 +132,8 @@ export class UpstreamTokens {
     const quota = quotaOf('tokens', { authorization })
     const answer = await this.#client.get(url, { headers, authorization, quota, upstream: options.upstream })
     const reply = requireCredentialsAccepted(answer, url, { authorization })
-    if (REFUSALS.has(reply.status)) {
+    // Some realms call a request without a scope malformed, although the challenge of /v2/ names none.
+    if (REFUSALS.has(reply.status) || (reply.status === 400 && !query.has('scope'))) {
       reply.cancel()
       return undefined
     }

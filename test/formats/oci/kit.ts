@@ -30,6 +30,6 @@ export const ociKit: FormatKit = {
     }
   },
   upstream: {
-    probe: { path: 'v2/', content: '{}', isRequired: true, challengesEverybody: true },
+    probe: { path: 'v2/', content: '{}', challengesEverybody: true },
   },
 }

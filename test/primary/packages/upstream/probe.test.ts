@@ -55,6 +55,32 @@ describe('the check of an upstream', () => {
       assert.equal(fleet.origin.unusable.of(recordOf(name)), undefined)
     })
 
+  for (const path of ['whl/', 'whl/stable.html'])
+    it(`approves a flat page of wheels at ${path} by one of its projects`, async () => {
+      usual = status(404)
+      const key = path.replace(/\W/g, '')
+      upstream.answer(`/${path}`, text('<a href="../">up</a><a href="Torchy_Scatter-2.1-py3-none-any.whl">wheel</a>'))
+      await fleet.repository(key, 'pypi', { type: 'remote', upstream: upstream.url + path })
+      const { isUsable, finding } = await fleet.origin.probe(recordOf(key))
+      assert.deepEqual([isUsable, finding], [true, 'Cairn can read its versions of torchy-scatter'])
+    })
+
+  it('approves a Debian upstream that has a list and no Release file', async () => {
+    usual = status(404)
+    upstream.answer('/bare/Packages.gz', bytes(gzipSync('Package: moss\n')))
+    await remote('bare', 'debian')
+    assert.equal((await fleet.origin.probe(recordOf('bare'))).isUsable, true)
+  })
+
+  // goharbor/harbor#23466
+  it('does not condemn a registry of images that gives no token without a scope', async () => {
+    usual = (_, response) =>
+      response.writeHead(401, { 'www-authenticate': `Bearer realm="${upstream.url}token"` }).end()
+    upstream.answer('/token', status(400))
+    await remote('scoped', 'oci')
+    assert.equal((await fleet.origin.probe(recordOf('scoped'))).isUsable, undefined)
+  })
+
   it("remembers that a client's request got an unusable answer, until the address changes or an answer is usable", async () => {
     usual = status(404)
     await remote('old-feed', 'nuget')
