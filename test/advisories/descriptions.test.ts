@@ -72,6 +72,8 @@ describe('descriptions of affected versions', () => {
         : bytes(Buffer.from('{}'), { 'last-modified': OLD })(request, response, nth),
     )
     const serve = (path: string, text: string) => upstream.answer(path, bytes(Buffer.from(text)))
+    for (const [kind, text] of Object.entries({ info: '{"Version":"v1.0.0"}', zip: 'PK' }))
+      upstream.answer(`/example.com/rope/@v/v1.0.0.${kind}`, bytes(Buffer.from(text), { 'last-modified': OLD }))
     const resource = (type: string, folder: string) => ({ '@type': type, '@id': upstream.url + folder })
     const resources = [resource('RegistrationsBaseUrl/3.6.0', 'r/'), resource('PackageBaseAddress/3.0.0', 'c/')]
     serve('/index.json', JSON.stringify({ version: '3.0.0', resources }))

@@ -197,10 +197,10 @@ describe('pins', () => {
     assert.deepEqual([atStart, meanwhile, pins.awaitsPins], [true, true, false])
     for (const [at, path] of ['kept/a', 'other/b'].entries()) {
       const file = { path, digest: String(at).repeat(64), root: '0'.repeat(64), size: 1, hashes: {} } as never
-      prefetch.apply({ kind: 'hold', scope: record.scope, at: '', by: '', file } as never)
+      prefetch.apply({ kind: 'hold', package: path, scope: record.scope, at: '', by: '', file } as never)
     }
     const removed = { path: 'kept/gone', digest: '2'.repeat(64), size: 1, removedAt: fleet.now() }
-    prefetch.apply({ kind: 'hold', scope: record.scope, at: '', by: '', file: removed } as never)
+    prefetch.apply({ kind: 'hold', package: removed.path, scope: record.scope, at: '', by: '', file: removed } as never)
     assert.deepEqual([...pinned], ['0'.repeat(64)])
     assert.equal(prefetch.waiting, 0)
     await prefetch.learn([policy], undefined)

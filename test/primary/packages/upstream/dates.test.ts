@@ -94,7 +94,7 @@ const pomOf = (version: string) => `org/rope/${version}/rope-${version}.pom`
 describe('files that no index dates', () => {
   const FILES: Record<string, (version: string) => [path: string, body: string | Buffer]> = {
     maven: (version) => [`org/rope/${version}/rope-${version}.jar`, version],
-    go: (version) => [`example.com/rope/@v/v${version}.zip`, version],
+    go: (version) => [`example.com/rope/@v/v${version}.zip`, `PK${version}`],
     generic: (version) => [`rope-${version}.tgz`, version],
     debian: (version) => [`pool/r/rope_${version}_amd64.deb`, debOf({ package: 'rope', version })],
     rpm: (version) => [`rope-${version}-1.noarch.rpm`, rpmPackage({ name: 'rope', version })],
@@ -174,7 +174,8 @@ describe('files that no index dates', () => {
   it('the files of an undated version wait together, not one after the other', async () => {
     await remote('go')
     await guard()
-    for (const kind of ['info', 'mod', 'zip']) serve(`example.com/rope/@v/v1.0.0.${kind}`, '{}')
+    for (const kind of ['info', 'mod', 'zip'])
+      serve(`example.com/rope/@v/v1.0.0.${kind}`, kind === 'zip' ? 'PK' : '{"Version":"v1.0.0"}')
     await assertRefused('example.com/rope/@v/v1.0.0.info', FIRST_SEEN)
     const info = await fleet.ledger.state.file('scope-of-remote', 'example.com/rope/@v/v1.0.0.info')
     fleet.nowMs = Date.parse(info?.publishedAt ?? '') + 7 * DAY_MS
@@ -266,7 +267,7 @@ describe('the versions of a Go module', () => {
     const info = { Version: version, Time: committed }
     serve(`${AT}/${version}.info`, info, modified)
     serve('example.com/rope/@latest', info, modified)
-    for (const kind of ['mod', 'zip']) serve(`${AT}/${version}.${kind}`, kind, modified)
+    for (const kind of ['mod', 'zip']) serve(`${AT}/${version}.${kind}`, kind === 'zip' ? 'PK' : kind, modified)
   }
   beforeEach(async () => {
     await remote('go')
