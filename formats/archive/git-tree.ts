@@ -35,12 +35,13 @@ export async function committedFiles(
   return (await readCommit(get, project, commit, false))?.files
 }
 
-/** The commit that a tag or a branch names; undefined: the project has neither. Both of Git's ways over HTTP list them alike. */
+/** The commit that a tag, a branch or HEAD names; undefined: the project has none. Both of Git's ways over HTTP list them alike. */
 export async function commitNamed(get: FileLocator['get'], project: string, name: string): Promise<string | undefined> {
   const listed = await get(`${project}/info/refs?service=git-upload-pack`, undefined, MOST_BYTES)
-  for (const reference of [`tags/${name}^{}`, `tags/${name}`, `heads/${name.replace(/^origin\//, '')}`])
+  const references = [`tags/${name}^{}`, `tags/${name}`, `heads/${name.replace(/^origin\//, '')}`]
+  for (const line of name === 'HEAD' ? ['HEAD\0'] : references.map((one) => `refs/${one}\n`))
     for (const separator of ' \t') {
-      const end = listed?.body.indexOf(`${separator}refs/${reference}\n`) ?? -1
+      const end = listed?.body.indexOf(separator + line) ?? -1
       if (end >= 40) return listed?.body.toString('latin1', end - 40, end)
     }
   return undefined

@@ -35,6 +35,8 @@ export interface ModuleReferral {
 export interface ForgeProject {
   /** The address for Git, without a slash at its end. */
   project: string
+  /** A commit, a tag, a branch or HEAD. */
+  reference: string
   /** The address of the folder that has the single files of the reference. */
   rawFiles: string
 }
@@ -49,6 +51,7 @@ const ARCHIVES = new Map<string, Pick<ModuleArchiveSource, 'ending' | 'compressi
   ['txz', { ending: 'tar.gz', compression: 'xz' }],
   ['tar.bz2', { ending: 'tar.gz', compression: 'bzip2' }],
   ['tar.tbz2', { ending: 'tar.gz', compression: 'bzip2' }],
+  ['tbz2', { ending: 'tar.gz', compression: 'bzip2' }],
 ])
 /** The names of hashes, by the number of their digits. */
 const HASHES: Record<number, string> = { 32: 'md5', 40: 'sha1', 64: 'sha256', 128: 'sha512' }
@@ -103,7 +106,8 @@ function uncheckable(): RegistryError {
 /** GitHub, Gitea and Forgejo share one form of address. */
 function atForge({ origin, hostname, pathname, searchParams }: URL): { url: string; forge: ForgeProject } {
   const project = origin + pathname.replace(/(?:\.git)?\/?$/, '')
-  const ref = encodePath(searchParams.get('ref') ?? 'HEAD')
+  const reference = searchParams.get('ref') ?? 'HEAD'
+  const ref = encodePath(reference)
   if (ref.includes('..')) throw unmirrorable()
   const isGitLab = hostname.startsWith('gitlab.')
   const url = isGitLab
@@ -111,6 +115,7 @@ function atForge({ origin, hostname, pathname, searchParams }: URL): { url: stri
     : `${project}/${hostname === 'bitbucket.org' ? 'get' : 'archive'}/${ref}.tar.gz`
   const forge = {
     project: origin + pathname.replace(/\/$/, ''),
+    reference,
     rawFiles: `${project}${isGitLab ? '/-' : ''}/raw/${ref}/`,
   }
   return { url, forge }

@@ -21,6 +21,7 @@ import { pace } from '../../protocol/runtime/reading/pace.js'
 import { fieldsIn, objectsIn, textOr } from '../text/facts.js'
 import { isObject, type JsonObject, parseLongJson, stringIn, stringsIn } from '../text/json.js'
 import { plausibleTime } from '../text/time.js'
+import { checkedOutModule } from './checked-out-module.js'
 import { DISCOVERY } from './discovery.js'
 import type { TerraformEntry } from './entry.js'
 import { converterFor, recompressed } from './mirrored-module.js'
@@ -176,5 +177,10 @@ async function locateModule(
   const convert = compression
     ? recompressed(compression)
     : converterFor(ending, forge && { ...forge, get: source.get }, top)
-  return { url, ...(promised && { promised }), convert }
+  if (!forge) return { url, ...(promised && { promised }), convert }
+  const instead = async () => {
+    const content = await checkedOutModule(source.get, forge)
+    return content && { content, convert: converterFor(ending, undefined, top ?? '*') }
+  }
+  return { url, convert, instead }
 }

@@ -221,6 +221,8 @@ export interface LocatedFile {
    * `held`: the file that it replaces. Throws a `RegistryError` that says why the file cannot be served.
    */
   convert?(download: Bytes, held: Bytes | undefined): Promise<AsyncIterable<Uint8Array> | undefined>
+  /** Makes the download if `url` is absent, refused or a web page, and no earlier file is held. undefined: the answer of `url` counts. */
+  instead?(): Promise<Required<Pick<LocatedFile, 'content' | 'convert'>> | undefined>
 }
 
 export interface DatingDocument {

@@ -9,8 +9,8 @@ import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { scriptedUpstream } from './upstream.js'
 
-/** What the forge offers beside archives. */
-type ForgeAccess = 'filtering Git' | 'Git' | 'broken Git' | 'loose objects' | 'raw files'
+/** What the forge offers. All but `Git alone` have archives, too. */
+type ForgeAccess = 'filtering Git' | 'Git' | 'Git alone' | 'broken Git' | 'loose objects' | 'raw files'
 
 export class GitForge {
   readonly #folder: string
@@ -50,7 +50,8 @@ export class GitForge {
 async function answerOf(folder: string, access: ForgeAccess, request: IncomingMessage): Promise<Buffer | undefined> {
   const [, name = '', path = ''] = /^\/(\d+)\/([^?]*)/.exec(request.url ?? '') ?? []
   const project = join(folder, name)
-  if (path.startsWith('archive/')) return git(project, 'archive --format=tar.gz --prefix=top/ HEAD')
+  if (path.startsWith('archive/') && access !== 'Git alone')
+    return git(project, 'archive --format=tar.gz --prefix=top/ HEAD')
   if (access === 'raw files') return readFile(join(project, path.replace('raw/HEAD/', '')))
   if (access === 'loose objects') return readFile(join(project, '.git', path === 'info/refs' ? 'HEAD' : path))
   const server = `-c uploadpack.allowFilter=${access === 'filtering Git'} upload-pack --stateless-rpc`

@@ -227,6 +227,11 @@ export class UpstreamFiles {
       return request(...more)
     }
     const reply = await request({}, claim)
+    if (reply && located.instead && !held && (GONE.has(reply.status) || isLabelledAsPage(reply.headers))) {
+      reply.cancel()
+      const made = await blamingUpstream(reply.url, located.instead)
+      if (made) return { ...found, located: { ...located, ...made }, reply: replyWith(made.content, reply.url) }
+    }
     return reply && { ...found, reply, again }
   }
 

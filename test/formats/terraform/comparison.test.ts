@@ -115,6 +115,9 @@ function offerModules({ module, forge, registry }: PublicRegistry): void {
   )
   module('big/vpc/aws', '1.0.0', `git::${forge.url}big/vpc?ref=${commit}`)
   module('big/part/aws', '1.0.0-rc.1', `git::${forge.url}big/vpc.git//modules?ref=v1.0.0`)
+  forge.commit('big/plain', files, 'v2')
+  forge.answer('/big/plain/archive/v2.tar.gz', bytes(Buffer.from('<html>Sign in'), { 'content-type': 'text/html' }))
+  module('big/plain/aws', '1.0.0', `git::${forge.url}big/plain.git?ref=v2`)
   const packed = tar([{ name: 'main.tf', content: main('packed') }])
   for (const [tool, ending] of [
     ['xz', 'tar.xz'],
@@ -136,7 +139,14 @@ function offerModules({ module, forge, registry }: PublicRegistry): void {
 
 function steps(client: Client): ComparedStep<PublicRegistry>[] {
   const plan = async (machine: ComparedMachine) => {
-    const sources = { vpc: '~> 1.0', 'part/aws//part': '1.0.0-rc.1', xz: '1.0.0', bzip2: '1.0.0', referred: '>= 1' }
+    const sources = {
+      vpc: '~> 1.0',
+      plain: '1.0.0',
+      'part/aws//part': '1.0.0-rc.1',
+      xz: '1.0.0',
+      bzip2: '1.0.0',
+      referred: '>= 1',
+    }
     const blocks = Object.entries(sources).map(
       ([name, version]) =>
         `module "${name.split('/')[0]}" {\n  source = "${HOST}/big/${name.includes('/') ? name : `${name}/aws`}"\n  version = "${version}"\n}\n`,
@@ -152,9 +162,10 @@ function steps(client: Client): ComparedStep<PublicRegistry>[] {
   }
   return [
     {
-      title: 'modules in Git, in subfolders, in other archives and behind referrals give the same plan',
+      title:
+        'modules in Git with and without archives, in subfolders, in other archives and behind referrals give the same plan',
       change: offerModules,
-      run: async (machine) => assert.match(await plan(machine), /5 to add/),
+      run: async (machine) => assert.match(await plan(machine), /6 to add/),
       ...MODULES,
     },
     {
@@ -222,7 +233,7 @@ for (const client of [built('terraform'), built('tofu')])
       ...(client.name === 'tofu'
         ? [
             {
-              matches: /init.*: - (?:Warning: Invalid response from remote module registry|\(and 4 more similar)/,
+              matches: /init.*: - (?:Warning: Invalid response from remote module registry|\(and 5 more similar)/,
               page,
               says: 'A version that is not a semantic version is not listed',
             },

@@ -273,6 +273,17 @@ describe('Terraform modules', () => {
       assert.match(await answer(harmless), /"location"/)
     })
 
+  it('a module is made from its commit if the Git server has no archives, unless a clone would convert its files', async (t) => {
+    const forge = await GitForge.open(t, 'Git alone')
+    const offered = async (files: Record<string, string>, more = '') =>
+      offer(Buffer.alloc(0), (await forge.commit(files)) + more)
+    const files = { '.gitattributes': 'sub export-ignore\n', 'main.tf': 'a', 'sub/b.tf': 'b' }
+    assert.deepEqual(await installed('far', await offered(files, '//sub')), { folder: 'sub', files })
+    const converted = await offered({ '.gitattributes': '*.ps1 text eol=crlf\n', 'main.tf': 'a' })
+    assert.match(await (await locate('far', converted)).text(), /sent no archive.*eol=crlf/)
+    assert.match(await (await locate('far', await offered(files, '?ref=gone'))).text(), /answered 404/)
+  })
+
   it('a module is refused if the forge fails at Git and has no raw files either', async (t) => {
     const source = await (await GitForge.open(t, 'broken Git')).commit({ 'main.tf': 'a' })
     assert.match(await (await locate('far', offer(Buffer.alloc(0), source))).text(), /neither by Git nor by raw files/)
