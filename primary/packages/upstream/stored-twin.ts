@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { FindHolders } from '../../../protocol/rest/api/search.js'
-import { collect } from '../../../protocol/runtime/chunks.js'
+import { collect, copiedChunks } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { isDigest } from '../../../protocol/stores/blobs/layout.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
@@ -51,7 +51,9 @@ export class StoredTwins {
       const reply = await request({ range: `bytes=${start}-${end - 1}` })
       if (!reply || contentRangeOf(reply)?.size !== twin.size) return void reply?.cancel()
       if (!expected.equals(await collect(reply.body, SAMPLE_BYTES))) return undefined
-      return { status: 200, url: reply.url, headers: new Map(), body: stored.read(), cancel: () => undefined }
+      // The store reuses its buffer, and the clients of an arriving file read earlier chunks.
+      const body = copiedChunks(stored.read())
+      return { status: 200, url: reply.url, headers: new Map(), body, cancel: () => undefined }
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
       return undefined

@@ -2,6 +2,10 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, it } from 'node:test'
+import { replyWith } from '../../../primary/packages/upstream/located-files.js'
+import { StoredTwins } from '../../../primary/packages/upstream/stored-twin.js'
+import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import { hashOf } from '../../support/hub.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { status } from '../../support/upstream.js'
 import { HubServer } from './hub-server.js'
@@ -48,4 +52,26 @@ describe('a mirrored fork of a model', () => {
     })
     assert.ok(!(await hasWeights('far/fork')))
   })
+})
+
+it('the chunks of a stored twin stay unchanged for slower clients, although the store reuses its buffer', async () => {
+  const buffer = Buffer.alloc(64 * 1024)
+  async function* read({ start, end } = { start: 0, end: weights.length }) {
+    for (let at = start; at < end; at += buffer.length) yield buffer.subarray(0, weights.copy(buffer, 0, at, end))
+  }
+  const twin = { size: weights.length } as FileRecord
+  const twins = new StoredTwins({
+    holders: async () => [{ scope: 'hub', path: 'base' }],
+    metadata: { file: async (_, path) => (path === 'base' ? twin : undefined) },
+    blobs: { has: async () => true, open: async () => ({ size: twin.size, source: 'cache', read }) },
+  })
+  const file = { scope: 'hub', path: 'fork', sha256: hashOf(weights), size: twin.size }
+  const reply = await twins.replyFor(file, async ({ range = '' }) => {
+    const start = Number(/\d+/.exec(range)?.[0])
+    const sample = replyWith(weights.subarray(start, start + buffer.length), new URL('http://hub.test/'))
+    return { ...sample, status: 206, headers: new Map([['content-range', `${range.replace('=', ' ')}/${twin.size}`]]) }
+  })
+  const chunks: Uint8Array[] = []
+  for await (const chunk of reply?.body ?? []) chunks.push(chunk)
+  assert.ok(weights.equals(Buffer.concat(chunks)))
 })
