@@ -174,7 +174,6 @@ export class MemoryFleet {
     }
     const origin = new UpstreamOrigin({
       ...parts,
-      holders: shared.holders,
       client: this.upstreams,
       guard: guard([]),
       documents: new MemoryDocuments(),

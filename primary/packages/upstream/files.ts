@@ -47,7 +47,6 @@ import type { RepositoryRequest, UpstreamRequester } from './requests.js'
 import type { UpstreamSections } from './sections.js'
 import type { SideDocuments } from './side-documents.js'
 import { isFolderInstead, type SiteArrival, type SiteRecord } from './site-files.js'
-import type { StoredTwins } from './stored-twin.js'
 import { TurnClaim } from './turns.js'
 import { isLabelledAsPage, isNamedAsPage, WebPageError, watchedForPage } from './web-page.js'
 
@@ -56,7 +55,6 @@ export interface UpstreamFilesParts {
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
   documents: Documents
-  twins?: StoredTwins
   replaced: Pick<ReplacedFiles, 'compareLists'>
   describeSiteFile: (arrival: SiteArrival) => Promise<SiteRecord>
   metadata: Pick<Metadata, 'file' | 'stamp' | 'version' | 'versions'>
@@ -308,10 +306,8 @@ export class UpstreamFiles {
         const source = await this.#sources.find(lookup, scope, subject, owned.version)
         if (!source) return undefined
         const request = { ...file, url: fileUrl(base, source.path) }
-        const again = this.#again(repository, request)
-        const twinned = { scope, path, sha256: owned.promised?.sha256, size: source.size }
-        const stored = await this.#parts.twins?.replyFor(twinned, (headers) => again(headers, claim))
-        return { reply: stored ?? (await requests.get(repository, request)), again, owner: owned, source }
+        const reply = await requests.get(repository, request)
+        return { reply, again: this.#again(repository, request), owner: owned, source }
       }
       const document = listed ? await documentOf(documents, repository, name) : undefined
       const named = document ? undefined : listing?.withoutListing?.(path)

@@ -12,7 +12,6 @@ import { ListingCache } from '../../../protocol/registry/kinds/remote/listings.j
 import { cacheShares } from '../../../protocol/runtime/cache-memory.js'
 import type { Lifetime } from '../../../protocol/runtime/lifetime.js'
 import type { DeclaredState } from '../../database/declared-state.js'
-import { holdersIn } from '../../database/postgres/holders.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Admission } from '../admission/admission.js'
 import { SharedDocuments } from '../snapshots/documents.js'
@@ -81,7 +80,6 @@ export async function openUpstreams(
     ledger: admission,
     unjudgedLedger: storage.ledger,
     isJudged: (repository, name) => admission.judges(repository, name),
-    holders: holdersIn(pool),
     hasNodeBefore: (capability) => hasNodeBefore(pool, capability, storage.clock.nowMs()),
     blobs,
     listings,

@@ -34,7 +34,6 @@ import { UpstreamSections } from './sections.js'
 import { SideDocuments } from './side-documents.js'
 import { describeSiteFile, type SiteArrival } from './site-files.js'
 import { checkSplitListing } from './split-listing.js'
-import { type StoredTwinParts, StoredTwins } from './stored-twin.js'
 import { TurnClaim } from './turns.js'
 import { UnusableAnswers } from './unusable-answers.js'
 import { WholeDocuments } from './whole-documents.js'
@@ -48,8 +47,6 @@ export interface UpstreamOriginParts extends UpstreamRequestsParts, Pick<NeededE
   formats: readonly Format[]
   /** Whether the ledger may refuse files of a package. Clients then get none of their bytes before it has decided. Default: never. */
   isJudged?: (repository: RepositoryRecord, name: string) => boolean
-  /** Default: equal files are downloaded each time. */
-  holders?: StoredTwinParts['holders']
   maxFileBytes: number
   maxDocumentBytes?: number
 }
@@ -93,7 +90,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
       sideDocuments: this.#sideDocuments,
       describeSiteFile: (arrival: SiteArrival) => describeSiteFile(parts, arrival),
     }
-    this.#files = new UpstreamFiles({ ...forFiles, twins: new StoredTwins({ holders: async () => [], ...parts }) })
+    this.#files = new UpstreamFiles(forFiles)
     this.drafts = new UpstreamDrafts(forFiles)
     this.#indexSets = new UpstreamIndexSets({ ...parts, requests })
     this.#wholeDocuments = new WholeDocuments(parts)
