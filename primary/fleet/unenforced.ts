@@ -5,6 +5,7 @@ import type { BlockRule, RepositoryRecord } from '../../protocol/contract/record
 import type { RuleTerms } from '../../protocol/contract/records/rules.js'
 import { isSelective, SELECTIVE_SINCE, type SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
 import { siteOf } from '../../protocol/format/download-site.js'
+import type { Format } from '../../protocol/format/format.js'
 import { isWithinLimits } from '../../protocol/registry/access/rule.js'
 import type { GuardRow } from '../../protocol/rest/shapes/protection.js'
 import { reaches } from '../../protocol/stores/metadata/inherited-rules.js'
@@ -64,8 +65,24 @@ const NEWER_RULES: readonly NewerRule[] = [
     since: 7,
     what: 'the settings of download sites, and the blocks of other repositories there',
     guards: ['malware', 'blocks'],
+    usedIn: () => (repository) => siteOf(repository, formatOf(repository)?.upstream) !== undefined,
+  },
+  {
+    since: 7,
+    what: "grants that deny in further layouts, such as Ivy's",
+    guards: [],
+    usedIn: (records) => {
+      const denies = records.accessAll('grant').filter(({ effect }) => effect === 'deny')
+      return (repository) => denies.some(({ path }) => formatOf(repository)?.grammar?.inOtherLayouts?.(path).length)
+    },
+  },
+  {
+    since: 8,
+    what: "blocks of versions on their single builds, such as a SNAPSHOT's",
+    guards: ['blocks'],
     usedIn: () => (repository) =>
-      siteOf(repository, formats.find(({ name }) => name === repository.format)?.upstream) !== undefined,
+      formatOf(repository)?.grammar?.baseOf !== undefined &&
+      repository.rules?.blocked.some(({ versions }) => versions !== undefined) === true,
   },
 ]
 
@@ -83,6 +100,10 @@ export function unenforcedRules(capability: number, limits: string[], records: R
 export function unenforcedPolicies(capability: number, policies: readonly SyncPolicy[]): UnenforcedRule[] {
   if (capability >= SELECTIVE_SINCE || !policies.some(isSelective)) return []
   return [{ what: 'sync policies that choose by version, tag or platform', guards: [], repositories: [] }]
+}
+
+function formatOf({ format }: RepositoryRecord): Format | undefined {
+  return formats.find(({ name }) => name === format)
 }
 
 function everywhereIf(isUsed: boolean): () => boolean {

@@ -11,8 +11,9 @@
  *  5: 0.2.0: sync policies with `newest`, `platforms` and globs over tags (sync-policy.ts)
  *  6: 0.2.0: listings with versions whose entries are fetched on demand (`DocumentSource.needsEntry`)
  *  7: 0.2.0: download sites: moving paths, queries, and the blocks of other repositories (format/download-site.ts)
+ *  8: 0.2.0: a rule that names a moving version covers its builds (`Grammar.baseOf`)
  */
-export const CAPABILITY = 7
+export const CAPABILITY = 8
 
 export function capabilityOf(heartbeat: {
   capability?: number | undefined
