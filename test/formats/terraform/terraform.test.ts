@@ -486,6 +486,8 @@ it("the source addresses of an upstream's modules lead to archives, or are refus
     assert.deepEqual(source, { url, folder, ending: 'tar.gz' })
     assert.equal(forge?.rawFiles, address.startsWith('git::') ? url.replace(/archive\/.*/, 'raw/v1/') : undefined)
   }
+  for (const ending of ['tar.bz2', 'tar.tbz2', 'tbz2'])
+    assert.equal({ compression: '', ...archiveSource(`./a.${ending}`, base) }.compression, 'bzip2')
   for (const address of [
     'git::ssh://git@forge.example/a',
     's3::https://a.example/b.zip',
