@@ -4,8 +4,8 @@
  */
 
 import { resolve } from 'node:path'
-import { queryOf, recordedPath } from '../../formats/generic/site/question.js'
 import type { ProvedFile } from '../../protocol/contract/log/proof.js'
+import { queryOf, recordedPath } from '../../protocol/format/site-question.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'

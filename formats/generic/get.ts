@@ -4,6 +4,7 @@
  */
 
 import type { RouteCall } from '../../protocol/format/route.js'
+import { isFolder } from '../../protocol/format/site-question.js'
 import { digestHeaders } from '../../protocol/http/digests.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { empty, type Reply } from '../../protocol/http/reply.js'
@@ -11,7 +12,6 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { listing } from './listing.js'
 import { sidecar } from './sidecar.js'
 import { hasUpstreamPage, isForUpstreamPage } from './site/folders.js'
-import { isFolder } from './site/question.js'
 import { sendFromSites } from './site/serve.js'
 import { mirrorsIn, type Site } from './site/site.js'
 

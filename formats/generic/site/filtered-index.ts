@@ -1,9 +1,9 @@
 /** Leaves the releases that rules withhold out of an index whose preset knows it, so that clients choose the newest allowed one. */
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import type { Repository } from '../../../protocol/format/repository.js'
+import { questionAt, recordedPath } from '../../../protocol/format/site-question.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import type { ProvidedState } from './provider.js'
-import { questionAt, recordedPath } from './question.js'
 
 /** Node's index has a tenth of this. The files of a larger one are still judged when a client asks for them. */
 const MOST_BYTES = 4 * 1024 * 1024

@@ -1,7 +1,7 @@
 /** Decides whether a folder is answered with the upstream's page, or with Cairn's own list of the files that are recorded in it. */
 import { membersOf } from '../../../protocol/format/repository.js'
 import type { RouteCall } from '../../../protocol/format/route.js'
-import { recordedPath } from './question.js'
+import { recordedPath } from '../../../protocol/format/site-question.js'
 import type { Site } from './site.js'
 
 type FileCall = RouteCall<{ path: string }>

@@ -8,12 +8,12 @@ import {
   isIndexKind,
   type SiteReader,
 } from '../../../protocol/format/download-site.js'
+import { queryOf, questionAt } from '../../../protocol/format/site-question.js'
 import { urlBelow } from '../../../protocol/format/upstream-url.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filesBeside } from '../../text/beside.js'
 import { requireSum, sumInText, sumOf } from './checksums.js'
 import { type ChecksumSource, fileNameOf, type PublishedSum, type SitePreset } from './preset.js'
-import { queryOf, questionAt } from './question.js'
 import { parseState, type SiteState } from './state.js'
 
 /** What site.ts knows about the paths of its site. */

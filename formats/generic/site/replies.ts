@@ -2,6 +2,7 @@
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
 import { ageHeaders } from '../../../protocol/format/age-headers.js'
 import type { RouteCall } from '../../../protocol/format/route.js'
+import { questionAt } from '../../../protocol/format/site-question.js'
 import { contentTypeOf } from '../../../protocol/http/mime.js'
 import { encodePath } from '../../../protocol/http/path.js'
 import { empty, type Reply } from '../../../protocol/http/reply.js'
@@ -9,7 +10,6 @@ import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { filteredIndex } from './filtered-index.js'
 import { withMirroredLinks } from './links.js'
 import type { ProvidedState } from './provider.js'
-import { questionAt } from './question.js'
 
 const TYPES = { html: 'text/html; charset=utf-8', json: 'application/json', text: 'text/plain; charset=utf-8' }
 /** The page has the origin of the console, so it may run nothing and load nothing. Its links work. */

@@ -12,12 +12,12 @@ import type {
 } from '../../../protocol/format/download-site.js'
 import { isEarlierState, withoutState } from '../../../protocol/format/moving-paths.js'
 import { membersOf, type Repository, type SingleRepository } from '../../../protocol/format/repository.js'
+import { isFolder, queryOf, questionAt } from '../../../protocol/format/site-question.js'
 import { pathBelow, urlBelow } from '../../../protocol/format/upstream-url.js'
 import { matchesAny, matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import { inspect } from './inspect.js'
 import { type ChecksumSource, inFolder, type SitePreset } from './preset.js'
 import { isPresetName, PRESETS } from './presets.js'
-import { isFolder, queryOf, questionAt } from './question.js'
 import { addressOf, listIn } from './settings.js'
 import { parseState } from './state.js'
 
