@@ -48,7 +48,7 @@ describe('a Debian upstream without a Release file', () => {
     await upstream.close()
   })
 
-  it('has its rebuilt package fetched again', async () => {
+  it('a package that an upstream without Release has rebuilt is fetched again', async () => {
     for (const content of ['first', 'rebuilt']) {
       const digest = build(content)
       assert.equal((await ask('far/Release')).status, 404)
@@ -57,7 +57,7 @@ describe('a Debian upstream without a Release file', () => {
     }
   })
 
-  it('has its packages listed by a virtual repository, also after a rebuild and during an outage', async () => {
+  it('a virtual repository lists an upstream without Release, also after a rebuild and during an outage', async () => {
     let digest = ''
     for (const content of ['first', 'rebuilt']) {
       digest = build(content)
@@ -69,7 +69,7 @@ describe('a Debian upstream without a Release file', () => {
     assert.ok((await merged()).includes(digest))
   })
 
-  it('is not listed under the signature of a virtual repository once keys of the upstream are required', async () => {
+  it('a virtual repository does not sign an upstream without Release once its keys are required', async () => {
     build('first')
     assert.match(await merged(), /moss/)
     await fleet.repository('far', 'debian', { type: 'remote', upstream: upstream.url, upstreamKeys: 'a key' })
@@ -77,7 +77,7 @@ describe('a Debian upstream without a Release file', () => {
     assert.doesNotMatch(await merged(), /moss/)
   })
 
-  it('is asked for its Release files once while a client tries the forms of a list', async () => {
+  it('absent Release files are requested once while a client tries the forms of a list', async () => {
     for (const form of ['xz', 'bz2', 'lzma', 'gz']) assert.equal((await ask(`far/Packages.${form}`)).status, 404)
     assert.equal(upstream.count('/InRelease'), 1)
   })
