@@ -11,14 +11,22 @@ import { fileText, plainText } from '../protocol/format/settings-text.js'
 type RunTarget = ClientTarget & Partial<Pick<ClientRepository, 'isPublic' | 'isLocal' | 'isRemote' | 'mirroredSite'>>
 
 /** Returns undefined if no variable can point the format's clients at a repository. */
-export function environmentOf(format: Format, target: RunTarget): ClientEnvironment | undefined {
+export function environmentOf(
+  format: Format,
+  target: RunTarget,
+  inherited: NodeJS.ProcessEnv = {},
+): ClientEnvironment | undefined {
   if (format.environment) return format.environment(target)
   const settings = clientsOf(format, { isPublic: false, ...target })
     .flatMap((client) => settingsOf(client, 'run', target.token !== undefined))
     .filter(hasValue)
   const variables: Record<string, string> = {}
   const files: Record<string, string> = {}
-  for (const { variable, value } of settings) if (variable) variables[variable] = plainText(value)
+  for (const { variable, value, separator } of settings) {
+    if (!variable) continue
+    const others = separator && inherited[variable] ? separator + inherited[variable] : ''
+    variables[variable] = plainText(value) + others
+  }
   for (const [file, own] of byFile(settings)) {
     if (!file.temporary) continue
     const { name, variable } = file.temporary

@@ -17,7 +17,8 @@ import { installed } from './composer/installed.js'
 import { lock } from './composer/lock.js'
 import { readMalware } from './composer/malware.js'
 import { readPackage, readRoot } from './composer/metadata.js'
-import { ownPath } from './composer/path.js'
+import { FILE_NAME, ownPath } from './composer/path.js'
+import { readProviders } from './composer/providers.js'
 import { publish } from './composer/publish.js'
 import { listNames, search } from './composer/search.js'
 import { upstream } from './composer/upstream.js'
@@ -39,6 +40,7 @@ export const composer: Format = {
     read('/packages.json', readRoot, { lists: true }),
     read('/list.json', listNames, { lists: true }),
     read('/search.json', search, { lists: true, asksUpstreams: true }),
+    read('/providers.json', readProviders, { lists: true, asksUpstreams: true }),
     ask('/security-advisories', audit, { lists: true, asksUpstreams: true }),
     ask('/malware', readMalware, { lists: true, asksUpstreams: true }),
     read('/p2/:vendor/:document', readPackage, {
@@ -46,6 +48,7 @@ export const composer: Format = {
       subject: packageIn,
     }),
     read('/:vendor/:name/:version/:file', download, { params }),
+    read('/:vendor/:name/:version/:file/:single', download, { params: { ...params, single: FILE_NAME } }),
 
     write('DELETE', '/:vendor/:name/:version/:file', remove, { params, action: 'delete' }),
     write('PUT', '/packages/upload/:vendor/:name/:version*', publish, { params, subject: packageIn }),

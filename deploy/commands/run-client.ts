@@ -94,7 +94,12 @@ async function runBeside(
       ...one.repository,
       mirrored_site: one.site,
     }))
-    const variables = await clientVariables([...chosen, ...sites], { url: node.url, token, folder }, formats)
+    const variables = await clientVariables(
+      [...chosen, ...sites],
+      { url: node.url, token, folder },
+      formats,
+      terminal.environment,
+    )
     const startedAt = new Date()
     const exitCode = await exitCodeOf(command, { ...terminal.environment, CAIRN_URL: node.url, ...variables })
     const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
@@ -165,6 +170,7 @@ async function clientVariables(
   repositories: readonly Found[],
   { url, token, folder }: { url: string; token: string | undefined; folder: string },
   formats: readonly Format[],
+  inherited: NodeJS.ProcessEnv,
 ): Promise<Record<string, string>> {
   const all: Record<string, string> = {}
   for (const { key, format: name, type, isPublic, mirrored_site: mirroredSite } of repositories) {
@@ -172,7 +178,7 @@ async function clientVariables(
     const base = `${url}/repository/${key}`
     const format = formats.find((one) => one.name === name)
     const kind = { isPublic, isLocal: type === 'local', isRemote: type === 'remote' }
-    const made = format && environmentOf(format, { base, key, token, folder: own, mirroredSite, ...kind })
+    const made = format && environmentOf(format, { base, key, token, folder: own, mirroredSite, ...kind }, inherited)
     Object.assign(all, made?.variables)
     for (const [file, text] of Object.entries(made?.files ?? {})) {
       const path = join(own, file)

@@ -79,8 +79,8 @@ async function verifyUrl(what: string, flags: VerifyFlags, terminal: Terminal): 
 }
 
 /** The mirror of a download site records its answer to a query under a path of its own. Other files do not depend on a query. */
-async function withQuery(client: Client, target: FileTarget, { searchParams }: URL): Promise<FileTarget> {
-  const answer = { ...target, path: recordedPath({ path: target.path, query: queryOf(searchParams) }) }
+async function withQuery(client: Client, target: FileTarget, { search }: URL): Promise<FileTarget> {
+  const answer = { ...target, path: recordedPath({ path: target.path, query: queryOf(search.slice(1)) }) }
   const isRecorded = answer.path !== target.path && (await recordedDigest(client, answer).catch(() => undefined))
   return isRecorded ? answer : target
 }

@@ -12,7 +12,7 @@ interface GitObject {
   content: Buffer
 }
 
-const TYPES: Record<number, string> = { 1: 'commit', 2: 'tree', 3: 'blob' }
+const TYPES: Record<number, string> = { 1: 'commit', 2: 'tree', 3: 'blob', 4: 'tag' }
 const DELTA = 7
 const MOST_BYTES = 64 * 1024 * 1024
 

@@ -35,7 +35,10 @@ export async function committedFiles(
   return (await readCommit(get, project, commit, false))?.files
 }
 
-/** The commit that a tag, a branch or HEAD names; undefined: the project has none. Both of Git's ways over HTTP list them alike. */
+/**
+ * The commit that a tag, a branch or HEAD names, or that one of those has, by the first digits of its id. undefined: the project has none.
+ * Both of Git's ways over HTTP list them alike.
+ */
 export async function commitNamed(get: FileLocator['get'], project: string, name: string): Promise<string | undefined> {
   const listed = await get(`${project}/info/refs?service=git-upload-pack`, undefined, MOST_BYTES)
   const references = [`tags/${name}^{}`, `tags/${name}`, `heads/${name.replace(/^origin\//, '')}`]
@@ -44,7 +47,9 @@ export async function commitNamed(get: FileLocator['get'], project: string, name
       const end = listed?.body.indexOf(separator + line) ?? -1
       if (end >= 40) return listed?.body.toString('latin1', end - 40, end)
     }
-  return undefined
+  if (!/^[0-9a-f]{7,39}$/.test(name)) return undefined
+  const ids = listed?.body.toString('latin1').match(new RegExp(`${name}[0-9a-f]{${40 - name.length}}(?=[ \\t])`, 'g'))
+  return new Set(ids).size === 1 ? ids?.[0] : undefined
 }
 
 /** With `withContents`, `read` gives the contents of the files, too. */
@@ -61,7 +66,11 @@ export async function readCommit(
   const read = offer.includes('version 2')
     ? await fromPack(get, new URL('../git-upload-pack', greeting.url).href, commit, offer, withContents)
     : fromLooseObjects(get, new URL('../objects/', greeting.url).href)
-  const top = /^tree (\w+)/.exec((await read(commit))?.toString('latin1', 0, 70) ?? '')?.[1]
+  const idIn = async (object: string, field: RegExp) =>
+    field.exec((await read(object))?.toString('latin1', 0, 80) ?? '')?.[1]
+  // Like Git, this takes the id of an annotated tag for that of its commit.
+  const top =
+    (await idIn(commit, /^tree (\w+)/)) ?? (await idIn((await idIn(commit, /^object (\w+)/)) ?? commit, /^tree (\w+)/))
   const files = top === undefined ? undefined : await filesBelow(top, read)
   return files && { files, read }
 }

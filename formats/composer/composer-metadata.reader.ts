@@ -12,7 +12,7 @@ import { isoTime, plausibleTime } from '../text/time.js'
 import { isConstraint } from './constraint.js'
 import { advisoriesIn, distOf, type ListedDist, writeEntry } from './entry.js'
 import { INDEX, summarize } from './index-summary.js'
-import { bytesWithMarkedKeys, unmarkedJson } from './key-order.js'
+import { bytesWithMarks, unmarkedJson } from './json-marks.js'
 import { listedPackages } from './listed-packages.js'
 import { expand, MINIFIED } from './minified.js'
 import { archivePath, isCommit, isWholeCommit, recordedVersion } from './path.js'
@@ -47,7 +47,7 @@ export interface OffersContext {
 }
 
 /** Rises when a listing records more than before, so that unchanged documents are read again. */
-export const NOTES_REVISION = 3
+export const NOTES_REVISION = 4
 /** A short minified document can stand for very long entries. */
 export const LIMITS = { versions: 20_000, fields: 1_000_000, 'characters in entries': 64_000_000 }
 const WHAT = "The upstream's document"
@@ -62,13 +62,14 @@ const DOOR = {
 export const summarizeIndex = reader({
   ...DOOR,
   what: INDEX,
-  read: (bytes: Buffer, _: undefined): Uint8Array => summarize(parseJson(bytes, INDEX)),
+  read: (bytes: Buffer, withEntries: boolean): Uint8Array =>
+    summarize(parseJson(withEntries ? bytesWithMarks(bytes) : bytes, INDEX), withEntries),
 })
 
 export const readOffers = reader({
   ...DOOR,
   what: WHAT,
-  read: (bytes: Buffer, context: OffersContext) => offersIn(parseJson(bytesWithMarkedKeys(bytes), WHAT), context),
+  read: (bytes: Buffer, context: OffersContext) => offersIn(parseJson(bytesWithMarks(bytes), WHAT), context),
 })
 
 /** Entries without a valid version are skipped. Throws `invalid` and `too_large`. */

@@ -3,8 +3,8 @@
  * others (`source`, `notification-url`, `dist.mirrors`) lead clients to other servers.
  */
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
-import { unmarkedJson } from './key-order.js'
-import { ARCHIVE_TYPES, type ComposerDist } from './path.js'
+import { unmarkedJson } from './json-marks.js'
+import { ARCHIVE_TYPES, type ComposerDist, FILE_NAME, SINGLE_FILE_TYPES } from './path.js'
 
 const FIELDS = `description keywords homepage license authors type support funding abandoned default-branch time
   require require-dev conflict replace provide suggest
@@ -36,9 +36,13 @@ export function writeEntry(
 /** Reads an entry of a repository or a lock file. undefined: it names no archive that Cairn can serve. */
 export function distOf({ dist }: JsonObject): ComposerDist | undefined {
   const type = stringIn(isObject(dist) && dist.type).toLowerCase()
-  if (!isObject(dist) || !ARCHIVE_TYPES.includes(type)) return undefined
+  if (!isObject(dist)) return undefined
   const shasum = stringIn(dist.shasum).toLowerCase()
-  return { type, reference: stringIn(dist.reference), shasum: /^[0-9a-f]{40}$/.test(shasum) ? shasum : '' }
+  const found = { type, reference: stringIn(dist.reference), shasum: /^[0-9a-f]{40}$/.test(shasum) ? shasum : '' }
+  if (!SINGLE_FILE_TYPES.includes(type)) return ARCHIVE_TYPES.includes(type) ? found : undefined
+  const [path = ''] = stringIn(dist.url ?? dist.fileName).split(/[?#]/, 1)
+  const fileName = path.slice(path.lastIndexOf('/') + 1)
+  return FILE_NAME.exec(fileName)?.[0] === fileName ? { ...found, fileName } : undefined
 }
 
 /** Reads the advisories about one package. PHP writes a list with gaps as an object. undefined: the value is something else. */

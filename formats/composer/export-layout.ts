@@ -5,7 +5,7 @@
 import type { ExportLayout } from '../../protocol/format/layout.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { JsonObject } from '../text/json.js'
-import { unmarkedJson } from './key-order.js'
+import { unmarkedJson } from './json-marks.js'
 import { currentAmong, listedEntry } from './metadata.js'
 import { ROOT } from './upstream-index.js'
 

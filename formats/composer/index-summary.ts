@@ -1,8 +1,11 @@
 /**
  * What Cairn keeps in memory of an upstream's packages.json, or of a file that it includes. The first line has the fields that tell where
- * things are. Each further line has one name, so that a name is found among a hundred thousand without parsing them.
+ * things are. Each further line has one name, so that a name is found among a hundred thousand without parsing them. The line of a
+ * package has its entries, too: as JSON, or deflated and in base64 if they are long.
  */
 
+import { promisify } from 'node:util'
+import { deflateRawSync, inflateRaw } from 'node:zlib'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { fieldsIn } from '../text/facts.js'
@@ -14,16 +17,18 @@ import { isName } from './path.js'
 type NameList = 'packages' | 'providers' | 'available-packages'
 
 export const INDEX = "The upstream's list of packages"
-const FIELDS = `metadata-url providers-lazy-url providers-url search security-advisories filter mirrors includes
-  provider-includes available-package-patterns`.split(/\s+/)
+const FIELDS =
+  `metadata-url providers-lazy-url providers-url providers-api search security-advisories filter mirrors includes
+  provider-includes available-package-patterns minified`.split(/\s+/)
 const MOST_IN_FIELDS = 512 * 1024
 const MOST_IN_NAMES = 16 * 1024 * 1024
+const MOST_UNPACKED = 4096
 
 /** Throws `invalid` and `too_large`. */
-export function summarize(index: unknown): Buffer {
+export function summarize(index: unknown, withEntries: boolean): Buffer {
   if (!isObject(index)) throw new RegistryError('invalid', `${INDEX} is no object`)
   const { packages, providers } = index
-  const listed = [...listedPackages(index).keys()]
+  const listed = [...listedPackages(index)].filter(([name]) => isName(name))
   const available = stringsIn(index['available-packages'])
   const fields = JSON.stringify({
     ...Object.fromEntries(FIELDS.map((key) => [key, index[key]])),
@@ -33,15 +38,21 @@ export function summarize(index: unknown): Buffer {
   const lineOf = (list: NameList, name: string, hash = '') =>
     isName(name.toLowerCase()) ? `${prefixOf(list, name.toLowerCase())}${/^\w{1,128}$/.test(hash) ? hash : ''}` : ''
   const names = [
-    ...listed.map((name) => lineOf('packages', name)),
     ...available.map((name) => lineOf('available-packages', name)),
     ...Object.entries(isObject(providers) ? providers : {}).map(([name, about]) =>
       lineOf('providers', name, hashIn(about, 'sha256')),
     ),
   ].join('')
   if (fields.length > MOST_IN_FIELDS) throw pastLimit(INDEX, MOST_IN_FIELDS, 'characters in addresses')
-  if (names.length > MOST_IN_NAMES) throw pastLimit(INDEX, MOST_IN_NAMES, 'characters in names')
-  return Buffer.from(`${fields}${names}\n`)
+  if (listed.reduce((sum, [name]) => sum + name.length, names.length) > MOST_IN_NAMES)
+    throw pastLimit(INDEX, MOST_IN_NAMES, 'characters in names')
+  const own = listed.map(([name, entries]) => prefixOf('packages', name) + (withEntries ? packed(entries) : ''))
+  return Buffer.from(`${fields}${names}${own.join('')}\n`)
+}
+
+function packed(entries: readonly JsonObject[]): string {
+  const text = JSON.stringify(entries)
+  return text.length > MOST_UNPACKED ? deflateRawSync(text, { level: 1 }).toString('base64') : text
 }
 
 export function hashIn(about: unknown, hash: 'sha1' | 'sha256'): string {
@@ -58,7 +69,15 @@ export class IndexSummary {
     this.fields = fieldsIn(this.#lineFrom(0))
   }
 
-  /** The hash that `providers` has for the name, or else ''. undefined: the list lacks the name. */
+  /** The index as a document without other packages. */
+  async excerpt(name: string): Promise<Buffer> {
+    const line = this.find('packages', name) || '[]'
+    const entries = line.startsWith('[') ? Buffer.from(line) : await promisify(inflateRaw)(Buffer.from(line, 'base64'))
+    const fields = JSON.stringify({ ...this.fields, packages: undefined }).slice(0, -1)
+    return Buffer.concat([Buffer.from(`${fields},"packages":{${JSON.stringify(name)}:`), entries, Buffer.from('}}')])
+  }
+
+  /** The rest of the name's line: its hash in `providers`, or its entries in `packages`. undefined: the list lacks the name. */
   find(list: NameList, name: string): string | undefined {
     const prefix = prefixOf(list, name)
     const at = this.#bytes.indexOf(prefix)

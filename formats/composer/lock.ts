@@ -55,7 +55,8 @@ function leadsTo({ dist }: JsonObject, path: string): boolean {
   const segments = stringIn(isObject(dist) && dist.url)
     .split(/\/|%2F/i)
     .map((one) => unescaped(one))
-  const [named, locked] = [parseArchivePath(segments.slice(-4).join('/')), parseArchivePath(path)]
+  const end = segments.slice(-path.split('/').length).join('/')
+  const [named, locked] = [parseArchivePath(end), parseArchivePath(path)]
   if (!named || !locked || named.name !== locked.name || named.version !== locked.version) return false
   return named.stem === locked.stem || !isCommit(named.stem)
 }

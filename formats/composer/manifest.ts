@@ -8,7 +8,7 @@ import { checkHeaders, readEntry } from '../archive/zip-content.js'
 import { checkLinks } from '../archive/zip-links.js'
 import { parseJson } from '../text/json.js'
 import { isConstraint } from './constraint.js'
-import { bytesWithMarkedKeys } from './key-order.js'
+import { bytesWithMarks } from './json-marks.js'
 
 const LIMITS: ZipLimits = {
   directory: 32 * 1024 * 1024,
@@ -73,7 +73,7 @@ export async function readManifest(bytes: Bytes, signal?: AbortSignal): Promise<
   const entry = entries.find(({ name, isIrregular }) => name === path && !isIrregular)
   if (!entry) throw invalidPackage('The archive has no composer.json, neither at its top nor in a single top folder')
   const document = parseJson(
-    bytesWithMarkedKeys(await readEntry(bytes, entry, MAX_MANIFEST, signal)),
+    bytesWithMarks(await readEntry(bytes, entry, MAX_MANIFEST, signal)),
     'composer.json',
     10_000,
   )

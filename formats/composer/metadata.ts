@@ -10,7 +10,7 @@ import { pace } from '../../protocol/runtime/reading/pace.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
 import { fieldsIn } from '../text/facts.js'
 import { isObject, type JsonObject, stringIn } from '../text/json.js'
-import { unmarkedJson, withMarkedKeys } from './key-order.js'
+import { unmarkedJson, withMarks } from './json-marks.js'
 import { MINIFIED, minify } from './minified.js'
 import { advisoryNotes, notesOn, type PackageNotes } from './package-notes.js'
 import { isComposer } from './purpose.js'
@@ -28,7 +28,7 @@ export async function readRoot({ base, repository }: RouteCall<unknown>): Promis
     search: `${base}/search.json?q=%query%&type=%type%`,
     list: `${base}/list.json`,
     ...(repository.record.settings?.audit !== 'off' && { 'security-advisories': advisories }),
-    ...(hasUpstream(repository) && { filter }),
+    ...(hasUpstream(repository) && { filter, 'providers-api': `${base}/providers.json?name=%package%` }),
   }
   return json(root, 200, { 'cache-control': 'private, no-cache' })
 }
@@ -114,7 +114,7 @@ export function listedEntry(
   base: string,
   { package: name, meta, files, publishedAt, seenAt }: VersionRecord,
 ): JsonObject | undefined {
-  const entry = fieldsIn(withMarkedKeys(meta))
+  const entry = fieldsIn(withMarks(meta))
   const archive = files.find((file) => !isAttachment(file))
   if (!archive && entry.type !== 'metapackage') return undefined
   const archivedAt = (archive && 'offered' in archive && archive.publishedAt) || publishedAt

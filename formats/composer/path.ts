@@ -5,6 +5,7 @@
  *     acme/log/1.2.0/acme-log-1.2.0.zip      a release with a checksum
  *     acme/log/1.2.0/3f2a….zip               a release that a forge packs
  *     acme/log/dev-fix~dates/3f2a….zip       a build of the branch fix/dates
+ *     acme/log/1.2.0/3f2a….file/log.phar     a single file, which Composer installs under the last segment of its address
  */
 import { createHash } from 'node:crypto'
 import { canonicalVersion, isBranch } from './version.js'
@@ -15,10 +16,14 @@ export interface ComposerDist {
   reference: string
   /** SHA-1; may be ''. */
   shasum: string
+  /** Only with one of the `SINGLE_FILE_TYPES`. */
+  fileName?: string
 }
 
-/** Composer's other types, `file` and `gzip`, are installed under the last segment of their address. */
 export const ARCHIVE_TYPES = ['zip', 'tar', 'xz', 'rar', 'phar']
+export const SINGLE_FILE_TYPES = ['file', 'gzip']
+/** Composer does not decode the name, so it must need no encoding. */
+export const FILE_NAME = /[\w@][\w.+@~=,-]{0,199}/
 
 const NAME = /^[a-z0-9]+(?:[_.-][a-z0-9]+)*\/[a-z0-9]+(?:(?:[_.]|--?)[a-z0-9]+)*$/
 /** Upstreams have packages from before Composer checked names. */
@@ -48,7 +53,10 @@ export function recordedVersion(version: string, dist: ComposerDist | undefined)
 
 export function archivePath(name: string, version: string, dist: ComposerDist): string {
   const isPlain = !isBranch(version) && (dist.shasum !== '' || dist.reference === '')
-  return isPlain ? plainPath(name, version, dist.type) : `${name}/${folderOf(version)}/${buildOf(dist)}.${dist.type}`
+  const path = isPlain
+    ? plainPath(name, version, dist.type)
+    : `${name}/${folderOf(version)}/${buildOf(dist)}.${dist.type}`
+  return dist.fileName === undefined ? path : `${path}/${dist.fileName}`
 }
 
 export function plainPath(name: string, version: string, type = 'zip'): string {
@@ -57,15 +65,16 @@ export function plainPath(name: string, version: string, type = 'zip'): string {
 
 /** undefined: no archive has such a path. `stem`: the name of the file without its ending. */
 export function parseArchivePath(path: string): { name: string; version: string; stem: string } | undefined {
-  const [, name = '', folder = '', stem = '', type = ''] =
-    /^([^/]+\/[^/]+)\/([^/]+)\/([^/]+)\.(\w{2,4})$/.exec(path) ?? []
+  const [, name = '', folder = '', stem = '', type = '', fileName] =
+    /^([^/]+\/[^/]+)\/([^/]+)\/([^/]+)\.(\w{2,4})(\/[^/]+)?$/.exec(path) ?? []
+  const types = fileName === undefined ? ARCHIVE_TYPES : SINGLE_FILE_TYPES
   const version = canonicalVersion(folder.replaceAll('~', '/'))
-  return isName(name) && version !== undefined && ARCHIVE_TYPES.includes(type) ? { name, version, stem } : undefined
+  return isName(name) && version !== undefined && types.includes(type) ? { name, version, stem } : undefined
 }
 
 /** Lock files keep the addresses of Gitea (`/files/…`), Artifactory (`/direct-dists/…`) and Nexus, with versions as they were written. */
 export function ownPath(path: string): string {
-  if (!path.endsWith('.zip')) return path
+  if (!path.endsWith('.zip') || /\.(?:file|gzip)\/[^/]+$/.test(path)) return path
   const found = parseArchivePath(path.slice(1)) ?? parseArchivePath(path.replace(/^\/(?:files|direct-dists)\//, ''))
   return found && !isCommit(found.stem) ? `/${plainPath(found.name, found.version)}` : path
 }

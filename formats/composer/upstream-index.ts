@@ -24,6 +24,8 @@ export const ROOT = 'packages.json'
 const ROOT_SECONDS = 600
 /** The longest time for which a new name, or a new hash of a package, may go unnoticed. */
 const NEWS_SECONDS = 60
+/** The packages of one update are read from one state of a file that has them all. */
+const UPDATE_SECONDS = 10
 /** A file that is named with its hash does not change. */
 const FOR_EVER = Number.POSITIVE_INFINITY
 const MOST_INCLUDES = 200
@@ -50,19 +52,35 @@ export async function lacks(source: IndexSource, name: string, maxAgeSeconds = N
   })
   if (isOffered(root, name, source.base)) return false
   if (hasHashes(root)) return (await providerHash(source, root, name)) === undefined
-  return (await includesWith(source, root, name)).length === 0
+  return (await includesWith(source, root, name, Math.min(maxAgeSeconds, NEWS_SECONDS))).length === 0
 }
 
-/** The included files that have the package, or may have it because they are named without a hash. Composer joins all of them. */
+/** What packages.json says about one package. undefined: the document is another one. */
+export async function excerpt(
+  name: string,
+  document: URL,
+  source: IndexSource,
+  maxAgeSeconds = UPDATE_SECONDS,
+): Promise<Uint8Array | undefined> {
+  if (document.href !== new URL(ROOT, source.base).href) return undefined
+  const recentSeconds = Math.min(maxAgeSeconds, UPDATE_SECONDS)
+  const root = await readRoot(source, recentSeconds)
+  // The parser then finds the included files as recent as packages.json.
+  await includesWith(source, root, name, recentSeconds)
+  return root.excerpt(name)
+}
+
+/** The included files that have the package. Composer joins all of them. `maxAgeSeconds` concerns those that are named without a hash. */
 export async function includesWith(
   source: IndexSource,
   root: IndexSummary,
   name: string,
-): Promise<{ url: string; isHashed: boolean }[]> {
+  maxAgeSeconds = NEWS_SECONDS,
+): Promise<IndexSummary[]> {
   if (hasHashes(root) || templateIn(root.fields, source.base)) return []
   const found = []
-  for await (const { index, url, isHashed } of included(source, root, 'includes'))
-    if (!isHashed || index.find('packages', name) !== undefined) found.push({ url, isHashed })
+  for await (const index of included(source, root, 'includes', maxAgeSeconds))
+    if (index.find('packages', name) !== undefined) found.push(index)
   return found
 }
 
@@ -70,7 +88,7 @@ export async function includesWith(
 export async function providerHash(source: IndexSource, root: IndexSummary, name: string): Promise<string | undefined> {
   if (!hasHashes(root)) return undefined
   let hash = root.find('providers', name)
-  for await (const { index } of included(source, root, 'provider-includes'))
+  for await (const index of included(source, root, 'provider-includes', NEWS_SECONDS))
     hash = index.find('providers', name) ?? hash
   return hash
 }
@@ -89,8 +107,8 @@ export function templateIn(fields: JsonObject, base: string): URL | undefined {
   throw new RegistryError('upstream', `The upstream's ${ROOT} has neither a metadata-url nor packages`)
 }
 
-export function summaryOf(index: Uint8Array): Promise<Uint8Array> {
-  return summarizeIndex(index, undefined, { client: 'upstreams' }).catch((cause: unknown) => {
+export function summaryOf(index: Uint8Array, { withEntries = false } = {}): Promise<Uint8Array> {
+  return summarizeIndex(index, withEntries, { client: 'upstreams' }).catch((cause: unknown) => {
     const isUnreadable = cause instanceof RegistryError && ['invalid', 'too_large'].includes(cause.kind)
     throw isUnreadable ? new RegistryError('upstream', cause.message, { cause }) : cause
   })
@@ -126,8 +144,9 @@ async function* included(
   source: IndexSource,
   parent: IndexSummary,
   field: 'includes' | 'provider-includes',
+  maxAgeSeconds: number,
   budget = new Budget(INDEX, { 'included files': MOST_INCLUDES }),
-): AsyncGenerator<{ index: IndexSummary; url: string; isHashed: boolean }, void, undefined> {
+): AsyncGenerator<IndexSummary, void, undefined> {
   const named = parent.fields[field]
   for (const [path, about] of Object.entries(isObject(named) ? named : {})) {
     budget.spend('included files')
@@ -135,10 +154,10 @@ async function* included(
     const url = addressIn(`./${path.replaceAll('%hash%', hash)}`, source.base).href
     // Composer compares only the hashes of providers. The fragment makes a file with a new hash a new document.
     const expected = field === 'includes' ? '' : hash
-    const index = await readIndex(source, `${url}#${hash}`, hash === '' ? NEWS_SECONDS : FOR_EVER, expected)
+    const index = await readIndex(source, `${url}#${hash}`, hash === '' ? maxAgeSeconds : FOR_EVER, expected)
     if (!index) throw new RegistryError('upstream', `The upstream lacks a file that its ${ROOT} includes`)
-    yield { index, url, isHashed: hash !== '' }
-    yield* included(source, index, field, budget)
+    yield index
+    yield* included(source, index, field, maxAgeSeconds, budget)
   }
 }
 
@@ -150,7 +169,7 @@ async function readIndex(
 ): Promise<IndexSummary | undefined> {
   const summary = await read(path, maxAgeSeconds, async (document) => {
     requireHash(document, hash)
-    return summaryOf(document)
+    return summaryOf(document, { withEntries: true })
   })
   return summary && new IndexSummary(summary)
 }

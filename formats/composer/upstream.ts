@@ -18,6 +18,7 @@ import { isCommit, isName, parseArchivePath } from './path.js'
 import type { ArchiveMirror } from './upstream-addresses.js'
 import { locateElsewhere, superseded } from './upstream-archives.js'
 import {
+  excerpt,
   includesWith,
   lacks,
   locate,
@@ -40,6 +41,7 @@ export const upstream: UpstreamProtocol = {
     locate,
     ask: (name, template) => (isName(name) ? requestFor(template, name) : undefined),
     askMore: (name, template) => (template.href.includes('%package%') ? [requestFor(template, `${name}~dev`)] : []),
+    excerpt,
     lacks: async (source, name, maxAgeSeconds) => !isName(name) || lacks(source, name, maxAgeSeconds),
     isOutdated: (meta) => fieldsIn(meta).revision !== NOTES_REVISION,
     parse,
@@ -84,7 +86,7 @@ function auditOfferIn({ 'security-advisories': given }: JsonObject): AuditOffer 
 }
 
 async function parse(name: string, document: Uint8Array, source: DocumentSource): Promise<UpstreamListing> {
-  const { url, base, part } = source
+  const { url, base } = source
   const root = await readRoot(source)
   const hash = await providerHash(source, root, name)
   const isRoot = root.find('packages', name) !== undefined || (hash === undefined && !templateIn(root.fields, base))
@@ -92,10 +94,10 @@ async function parse(name: string, document: Uint8Array, source: DocumentSource)
   const read = (bytes: Uint8Array) => readOffers(bytes, context, { client: 'upstreams' })
   if (hash && url.includes(hash)) requireHash(document, hash)
   const { versions, urls, meta, hasIncludes } = await read(document)
-  const includes = hasIncludes ? await includesWith(source, new IndexSummary(await summaryOf(document)), name) : []
+  const includes = hasIncludes ? await includesWith(source, root, name) : []
   const budget = new Budget("The upstream's list of versions", LIMITS)
   for (const include of includes) {
-    const more = await read(await part(include.url))
+    const more = await read(await include.excerpt(name))
     const taken = new Set(versions.map(({ version }) => version))
     const added = more.versions.filter(({ version }) => !taken.has(version))
     budget.spend('versions', added.length)
@@ -107,7 +109,6 @@ async function parse(name: string, document: Uint8Array, source: DocumentSource)
     for (const [path, address] of more.urls) if (!urls.has(path)) urls.set(path, address)
   }
   const [created = BEGINNING] = versions.flatMap(({ publishedAt }) => publishedAt || []).sort()
-  // The validators of a document say nothing about one with another hash in its address, nor about a file that is included without a hash.
-  const isUnconditional = Boolean(hash) || includes.some(({ isHashed }) => !isHashed)
-  return { created, modified: '', meta, tags: {}, versions, urls, isUnconditional }
+  // The validators of a document say nothing about one with another hash in its address.
+  return { created, modified: '', meta, tags: {}, versions, urls, isUnconditional: Boolean(hash) }
 }

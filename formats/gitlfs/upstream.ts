@@ -9,7 +9,7 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { parseJson } from '../text/json.js'
 import { LFS_TYPE, type LfsObject } from '../text/lfs-batch.js'
 import { quoted } from '../text/quoted.js'
-import { objectAt, type PlacedObject } from './paths.js'
+import { objectAt, objectPath, type PlacedObject } from './paths.js'
 
 /** 422 is the answer to a wrong size. */
 const ABSENT = [404, 410, 422]
@@ -75,7 +75,7 @@ export async function askForObjects(
   const [first] = objects
   if (!first) return new Map()
   const path = `./${encodePath(first.folder)}objects/batch`
-  const { status, body } = await ask({ path, ...batchFor(objects), repeatsPost: true })
+  const { status, body, announce } = await ask({ path, ...batchFor(objects), repeatsPost: true })
   if (status === 404 || status === 410) return new Map(objects.map(({ oid }) => [oid, false]))
   const said = manyAnswers.safeParse(jsonIn(body)).data
   if (status !== 200 || !said) {
@@ -87,10 +87,13 @@ export async function askForObjects(
   }
   const byId = new Map(said.objects.map((one) => [one?.oid, one]))
   return new Map(
-    objects.map(({ oid }) => {
+    objects.map((object) => {
+      const { oid } = object
       const { actions, _links, error } = byId.get(oid) ?? {}
       if (error) return [oid, new ObjectRefusal(error)]
-      return [oid, (actions?.download ?? _links?.download) ? true : notOffered(oid, error)]
+      const download = actions?.download ?? _links?.download
+      if (download) announce?.(objectPath(object), locatedBy(download, object))
+      return [oid, download ? true : notOffered(oid, error)]
     }),
   )
 }
@@ -98,14 +101,17 @@ export async function askForObjects(
 async function locateFile(path: string, source: FileLocator): Promise<LocatedFile | undefined> {
   const object = objectAt(path)
   if (!object) return undefined
-  const { folder, oid, size } = object
+  const { folder, oid } = object
   const reply = await source.get(`${source.base}${encodePath(folder)}objects/batch`, batchFor([object]))
   if (!reply) return undefined
   const [{ actions, _links, error }] = validate(parseJson(reply.body), answers, 'batch').objects
   if (error && ABSENT.includes(error.code)) return undefined
   const download = actions?.download ?? _links?.download
   if (!download) throw notOffered(oid, error)
-  const { href, header } = download
+  return locatedBy(download, object)
+}
+
+function locatedBy({ href, header }: z.output<typeof action>, { oid, size }: LfsObject): LocatedFile {
   const headers = Object.entries(header ?? {}).flatMap(([name, value]) =>
     OF_TRANSFER.test(name) ? [] : [[name.toLowerCase(), value]],
   )

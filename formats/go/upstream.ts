@@ -21,6 +21,9 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 const LOOKUP = '/lookup/'
 const MAX_VERSION = 256
 const MOST_LINES = 100_000
+/** The go.mod of a replacement needs no line with `module`, and may be empty. */
+const GO_MOD =
+  /^(?:\xef\xbb\xbf)?\s*(?:$|\/[/*]|(?:go|godebug|toolchain|tool|require|replace|exclude|retract|ignore)[\s(]|module[\s("])|\n[ \t]*module\s/
 /** Tiles and records never change, but `supported` and `latest` can. */
 const DATABASE =
   /^(sumdb\/[^@]+?)\/(?:(supported|latest)|lookup\/.+|tile\/\d+\/(?:data|\d+)\/(?:x\d{3}\/)*\d{3}(?:\.p\/\d+)?)$/s
@@ -39,9 +42,8 @@ export const upstream: UpstreamProtocol = {
     datedBy: ({ package: module, version }) => [pathOf(module, version, 'mod'), pathOf(module, version, 'info')],
   },
   checkFile: async (path, body) => {
-    // A go.mod may have any text, even none.
-    if (path.startsWith('sumdb/') || path.endsWith('.mod')) return
-    await checkBeginning(path, body, path.endsWith('.zip') ? /^PK/ : /"Version"/i)
+    if (path.startsWith('sumdb/')) return
+    await checkBeginning(path, body, path.endsWith('.zip') ? /^PK/ : path.endsWith('.mod') ? GO_MOD : /"Version"/i)
   },
   mutable: (path) => fileAt(path)?.changes ?? false,
   dateBeside: (path) =>

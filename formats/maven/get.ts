@@ -4,12 +4,14 @@
  */
 
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
+import { errorOf } from '../../protocol/format/reason.js'
+import { membersOf, type Repository } from '../../protocol/format/repository.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import type { Reply } from '../../protocol/http/reply.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { needsBuild } from './assigned-build.js'
 import { checksumOfChecksum, checksumOfFile, checksumOfText } from './checksum.js'
-import { artifactAt, checksumOf, metadataFolder, PREFIXES } from './layout.js'
+import { type ArtifactPath, artifactAt, checksumOf, metadataFolder, PREFIXES } from './layout.js'
 import { mergedSnapshot } from './merged-snapshot.js'
 import { metadataOf } from './metadata.js'
 import { folderReply } from './module-folder.js'
@@ -100,6 +102,16 @@ async function newestReply(call: FileCall, path: string): Promise<Reply | undefi
 /** Resolves paths such as a-1.1-SNAPSHOT.jar. No file is stored under such a name. */
 async function newestFile({ repository }: FileCall, path: string): Promise<FileRecord | undefined> {
   const asked = artifactAt(path)
-  const found = asked && needsBuild(asked) ? await newestPath(repository, asked) : undefined
-  return found === undefined ? undefined : repository.file(found)
+  if (!asked || !needsBuild(asked)) return undefined
+  const found = await newestPath(repository, asked)
+  return found === undefined ? refuseBlocked(repository, asked) : repository.file(found)
+}
+
+/** The builds of a blocked snapshot are hidden. A 404 would give no reason, and would make the client look elsewhere. */
+function refuseBlocked(repository: Repository, { package: name, base }: ArtifactPath): undefined {
+  const snapshot = { package: name, version: base, publishedAt: '', files: [], meta: '' }
+  for (const { record, screen } of membersOf(repository)) {
+    const refusal = record.type === 'local' ? screen?.judge(snapshot) : undefined
+    if (refusal?.rule === 'blocked') throw errorOf(refusal, snapshot)
+  }
 }

@@ -8,6 +8,7 @@ import type { VersionKey } from '../../protocol/contract/records/packages.js'
 import type { UpstreamProtocol } from '../../protocol/format/upstream.js'
 import { encodePath } from '../../protocol/http/path.js'
 import { factsIn } from './arrived.js'
+import { refuseExcuse } from './excuse.js'
 import { readFolderPage } from './ivy.reader.js'
 import { canonicalName, listedFolder } from './ivy-layout.js'
 import { folderOf, isSnapshot, METADATA } from './layout.js'
@@ -36,6 +37,7 @@ export const upstream: UpstreamProtocol = {
       return path !== undefined && ownerOf(path)?.version === key.version ? [path] : []
     },
   },
+  checkFile: refuseExcuse,
   mutable: isMoving,
   isSpread: true,
   sumBeside: (path) => (isMoving(path) ? undefined : { path: `${path}.sha1`, hash: 'sha1' }),

@@ -1,4 +1,5 @@
 /** How a format asks the upstreams behind a repository what only they can answer, such as a search (`RouteCall.consult`). */
+import type { LocatedFile } from './upstream.js'
 
 export interface UpstreamQuestion {
   /** Relative to the upstream's URL (percent-encoded, without a leading slash), or an absolute URL that the upstream itself supplied. */
@@ -17,6 +18,8 @@ export interface UpstreamAnswer {
   headers: ReadonlyMap<string, string>
   /** The complete body, with its content encoding removed. */
   body: Uint8Array
+  /** Notes where the answer says that a file is, so that a download which follows soon needs no `UpstreamProtocol.locateFile`. */
+  announce?(path: string, file: LocatedFile): void
 }
 
 /** Sends one more question to the same upstream. */

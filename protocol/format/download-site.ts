@@ -34,7 +34,7 @@ export interface DownloadSite {
   readonly addresses: readonly string[]
 }
 
-/** Reads small documents of the site, as `FileLocator` does. */
+/** Reads documents of the site, as `FileLocator` does. `stream` is for one of any size, and gives no bytes if the site has none. */
 export interface SiteReader {
   get(url: string, query: undefined, mostBytes: number): Promise<{ body: Buffer } | undefined>
   read(
@@ -42,6 +42,7 @@ export interface SiteReader {
     maxAgeSeconds: number,
     summarize: (document: Uint8Array) => Promise<Uint8Array>,
   ): Promise<Uint8Array | undefined>
+  stream(url: string): AsyncIterable<Uint8Array>
 }
 
 export interface SiteRequest {

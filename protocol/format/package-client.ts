@@ -46,6 +46,8 @@ export interface ValueSetting extends SettingScope {
   /** Lines for a shell that make the setting for good. */
   command?: string
   variable?: string
+  /** The variable is a list with this separator, and `cairn run` puts the value before the items that the user has. */
+  separator?: string
   /** The guide exports the variable, because the client has no other place for the setting. */
   isExported?: true
   /** The guide's lines for CI export the variable, or write the entry into this file. */

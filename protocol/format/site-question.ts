@@ -34,9 +34,20 @@ export function fileOfQuery(recorded: string): string[] {
   return query === '' || isFolder(path) ? [] : [path]
 }
 
-/** One spelling for all orders and encodings of the same parameters, so that they share a record. */
-export function queryOf(parameters: Iterable<[name: string, value: string]>): string {
-  const sorted = new URLSearchParams([...parameters])
-  sorted.sort()
-  return sorted.toString()
+/**
+ * One spelling for all orders and encodings of the same parameters, so that they share a record. A parameter without an equals sign gets
+ * none, because servers may tell it from one with an empty value.
+ */
+export function queryOf(sent: string, keeps = (_name: string) => true): string {
+  const parameters = sent.split('&').flatMap((text) =>
+    [...new URLSearchParams(`&${text}`)].map(([name, value]) => {
+      const spelled = new URLSearchParams([[name, value]]).toString()
+      return { name, spelled: text.includes('=') ? spelled : spelled.slice(0, -1) }
+    }),
+  )
+  return parameters
+    .filter(({ name }) => keeps(name))
+    .sort((a, b) => (a.name < b.name ? -1 : Number(a.name > b.name)))
+    .map(({ spelled }) => spelled)
+    .join('&')
 }

@@ -47,6 +47,16 @@ export interface UpstreamProtocol {
      * empty counts, also if no document has versions any more. Default: none.
      */
     askMore?(name: string, upstream: URL): DocumentRequest[]
+    /**
+     * For a requested document that is about many packages: what it says about this one, cut from a summary that `read` keeps of it. `parse`
+     * gets that instead, so the document is not fetched for each package. undefined, and the default: the document is requested.
+     */
+    excerpt?(
+      name: string,
+      document: URL,
+      upstream: Pick<DocumentSource, 'base' | 'read'>,
+      maxAgeSeconds?: number,
+    ): Promise<Uint8Array | undefined>
     /** With `askMore`: whether a listing with this `meta` lacks what `parse` records today, so that unchanged documents are read again. */
     isOutdated?(meta: string): boolean
     /** With `askMore`: whether a document of at most that age shows that the upstream lacks the package, so that none is requested. */
@@ -161,9 +171,10 @@ export interface UpstreamProtocol {
   mayBeGenerated?(path: string): boolean
   /**
    * For ecosystems whose indexes have no checksums of files: throws `invalid` if a file that has arrived is damaged, so that it is not
-   * recorded. Default: only its size and checksums tell.
+   * recorded. `unconfirmedType`: the content type of the reply, unless a checksum has confirmed the bytes. Default: only its size and
+   * checksums tell.
    */
-  checkFile?(path: string, body: AsyncIterable<Uint8Array>): Promise<void>
+  checkFile?(path: string, body: AsyncIterable<Uint8Array>, unconfirmedType?: string): Promise<void>
   /** Whether the bytes under a path may change at the upstream. Default: never. */
   mutable?(path: string): boolean
   /** Whether a mutable file only describes a listed version, so that a snapshot fetches it on its first use. Default: none does. */

@@ -10,6 +10,8 @@ import { type ScriptedUpstream, scriptedUpstream } from './upstream.js'
 export interface GitServer extends ScriptedUpstream {
   /** Adds the files to the branch `main` and returns the commit. A text that begins with `->` makes a link, and one with `#!` a program. */
   commit(project: string, files: Record<string, string>, tag?: string): string
+  /** The id of the object that a name leads to first, which for a tag is not its commit. */
+  idOf(project: string, name: string): string
 }
 
 const WHEN = '2020-01-01T00:00:00Z'
@@ -20,6 +22,7 @@ export async function gitServer(folder: string): Promise<GitServer> {
   })
   return {
     ...server,
+    idOf: (project, name) => git(join(folder, project), `rev-parse ${name}`).toString().trim(),
     commit(project, files, tag) {
       const cwd = join(folder, project)
       for (const [path, text] of Object.entries(files)) {

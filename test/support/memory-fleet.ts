@@ -201,6 +201,7 @@ export class MemoryFleet {
         formats,
         credentials,
         recorded: (scopes, names) => this.#recorded(scopes, names),
+        announced: origin.announced,
       }),
       open: (record) =>
         record.type === 'remote'

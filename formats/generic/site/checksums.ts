@@ -8,6 +8,9 @@ const ALGORITHMS: Record<number, PublishedSum['algorithm']> = { 32: 'md5', 40: '
 /** As `sha256sum` writes it, where the name may be missing, and as BSD's `sha256` does. */
 const GNU_LINE = /^([0-9a-f]{32,128})(?:[ \t]+\*?(?:\.\/)?(\S.*))?$/i
 const BSD_LINE = /^\w{3,8} ?\((.+)\) ?= ([0-9a-f]{32,128})$/i
+/** A list has a checksum within this many bytes. Some sites answer any name in a folder with a page, or with the file itself. */
+const HEAD_BYTES = 64 * 1024
+const MOST_LIST_BYTES = 256 * 1024 * 1024
 
 export function sumOf(hex: string | undefined): PublishedSum | undefined {
   const algorithm = ALGORITHMS[hex?.length ?? 0]
@@ -17,12 +20,41 @@ export function sumOf(hex: string | undefined): PublishedSum | undefined {
 /** `isOwn`: the document is about this file alone, so its only line counts under any name. */
 export function sumInText(text: string, name: string, isOwn: boolean): PublishedSum | undefined {
   const lines = text.split('\n').flatMap((line) => line.trim() || [])
-  for (const line of lines) {
-    const [gnu, bsd] = [GNU_LINE.exec(line), BSD_LINE.exec(line)]
-    const [hex, named] = gnu ? [gnu[1], gnu[2]] : [bsd?.[2], bsd?.[1]]
-    if (named === name || (isOwn && lines.length === 1)) return sumOf(hex)
+  const found = lines.map(parseLine).find(({ named }) => named === name || (isOwn && lines.length === 1))
+  return sumOf(found?.hex)
+}
+
+/** Reads a list of many files up to the line of this one. Throws `upstream` for a list that has no end. `title`: the list's own name. */
+export async function sumInList(
+  list: AsyncIterable<Uint8Array>,
+  name: string,
+  title: string,
+): Promise<PublishedSum | undefined> {
+  const decoder = new TextDecoder()
+  let [bytes, rest, isList] = [0, '', false]
+  for await (const chunk of list) {
+    const text = rest + decoder.decode(chunk, { stream: true })
+    if (bytes === 0 && /^\s*</.test(text)) return undefined
+    const end = text.lastIndexOf('\n') + 1
+    const lines = text.slice(0, end)
+    const sum = lines.includes(name) ? sumInText(lines, name, false) : undefined
+    if (sum) return sum
+    isList ||= lines.split('\n').some((line) => parseLine(line.trim()).hex !== undefined)
+    rest = text.slice(end, end + HEAD_BYTES)
+    bytes += chunk.length
+    if (!isList && bytes > HEAD_BYTES) return undefined
+    if (bytes > MOST_LIST_BYTES)
+      throw new RegistryError('upstream', `The upstream's ${title} is too long to look up the checksum of ${name}`, {
+        code: 'checksums_too_long',
+      })
   }
-  return undefined
+  return sumInText(rest, name, false)
+}
+
+function parseLine(line: string): { hex: string | undefined; named: string | undefined } {
+  const gnu = GNU_LINE.exec(line)
+  const bsd = gnu ? undefined : BSD_LINE.exec(line)
+  return { hex: gnu?.[1] ?? bsd?.[2], named: gnu?.[2] ?? bsd?.[1] }
 }
 
 /** Throws `upstream` if the bytes have another sum. `where` names the place at which the site has published it. */

@@ -26,6 +26,8 @@ const PROFILES: readonly ClientFile[] = [
   existing('~/.bashrc'),
   existing('$ZDOTDIR/.zshenv', '$ZDOTDIR/.zshrc', '~/.zshenv', '~/.zshrc'),
 ].map((own) => ({ syntax: 'lines', places: [...own, ...existing('~/.bash_profile', '~/.bash_login'), '~/.profile'] }))
+/** Variables with the credentials of several servers, of which the user's own must stay. */
+const SEPARATORS: Variables = { DENO_AUTH_TOKENS: ';' }
 const DOWNLOADER_FLAG = 'common --experimental_downloader_config='
 
 export const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => PackageClient[]> = {
@@ -122,9 +124,11 @@ function tool(
 
 function settingsFor(variables: Variables): ClientSetting[] {
   return Object.entries(variables).flatMap(([variable, value]): ClientSetting[] => {
-    const line = `export ${variable}=${command`${value}`}`
+    const separator = SEPARATORS[variable]
+    const others = separator ? `"\${${variable}:+${separator}$${variable}}"` : ''
+    const line = `export ${variable}=${command`${value}`}${others}`
     return [
-      { variable, value, command: line },
+      { variable, value, command: line, ...(separator && { separator }) },
       ...only('connect', { file: VARIABLES, key: `export ${variable}=`, value: line }),
     ]
   })

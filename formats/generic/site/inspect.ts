@@ -12,7 +12,7 @@ import { queryOf, questionAt } from '../../../protocol/format/site-question.js'
 import { urlBelow } from '../../../protocol/format/upstream-url.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filesBeside } from '../../text/beside.js'
-import { requireSum, sumInText, sumOf } from './checksums.js'
+import { requireSum, sumInList, sumInText, sumOf } from './checksums.js'
 import { type ChecksumSource, fileNameOf, type PublishedSum, type SitePreset } from './preset.js'
 import { parseState, type SiteState } from './state.js'
 
@@ -28,7 +28,8 @@ interface InspectedSite extends Pick<DownloadSite, 'kindOf'> {
 
 type ReadDocument = (url: URL) => Promise<Buffer | undefined>
 
-const MOST_LIST_BYTES = 4 * 1024 * 1024
+/** For a document about one file. */
+const MOST_DOCUMENT_BYTES = 4 * 1024 * 1024
 const MOST_COMPANION_BYTES = 32 * 1024
 const REMEMBERED_SECONDS = 3600
 const TYPES: readonly [NonNullable<SiteState['type']>, RegExp][] = [
@@ -71,7 +72,9 @@ async function publishedSum(
   read: ReadDocument,
 ): Promise<PublishedSum | undefined> {
   const url = urlBelow(new URL('.', file), document)
-  if (!parse) return sumInText(String((await read(url)) ?? ''), name, document.startsWith(`${name}.`))
+  if (!parse && !document.startsWith(`${name}.`))
+    return sumInList(upstream.stream(url.href), name, document).catch(ignoreUnreadable)
+  if (!parse) return sumInText(String((await read(url)) ?? ''), name, true)
   const summarize = async (whole: Uint8Array) => Buffer.from(JSON.stringify(parse(Buffer.from(whole).toString())))
   const summary = await upstream.read(url.href, REMEMBERED_SECONDS, summarize).catch(ignoreUnreadable)
   const sums: Record<string, string> = JSON.parse(Buffer.from(summary ?? '{}').toString())
@@ -116,7 +119,7 @@ function ofReply(site: InspectedSite, { path: recorded, url, headers }: ArrivedS
   const location = isPage && url.search === '' ? site.pathOf(url) : undefined
   const links = [
     ...(headers.get('link') ?? '').matchAll(/<[^<>?]*\?([^<>]*)>\s*;\s*rel="?(next|prev|first|last)\b/g),
-  ].map(([, query, relation = '']) => [relation, queryOf(new URLSearchParams(query))])
+  ].map(([, query = '', relation = '']) => [relation, queryOf(query)])
   return {
     ...(type && { type }),
     ...(/gzip/i.test(headers.get('content-encoding') ?? '') && { isGzip: true }),
@@ -129,7 +132,7 @@ function ofReply(site: InspectedSite, { path: recorded, url, headers }: ArrivedS
 function readingOnce(upstream: SiteReader): ReadDocument {
   const documents = new Map<string, ReturnType<ReadDocument>>()
   const read = async (href: string) => {
-    const reply = await upstream.get(href, undefined, MOST_LIST_BYTES).catch(ignoreUnreadable)
+    const reply = await upstream.get(href, undefined, MOST_DOCUMENT_BYTES).catch(ignoreUnreadable)
     return reply && !/^\s*</.test(reply.body.toString('latin1', 0, 256)) ? reply.body : undefined
   }
   return ({ href }) => {

@@ -44,15 +44,15 @@ async function isLocal({ repository }: FileCall, path: string): Promise<boolean>
 /** Throws `invalid` for a parameter that is neither passed on nor ignored, since the upstream might answer otherwise with it. */
 export function passedQuery(sent: string, sites: readonly Site[]): string {
   if (sent === '') return ''
-  const parameters = [...new URLSearchParams(sent)].filter(([name]) => !OWN_PARAMETER.test(name))
-  const isPassed = ([name]: [string, string]) => sites.some((site) => site.passesOn(name))
-  const [unknown] = parameters.find((one) => !isPassed(one) && !sites.some((site) => site.ignores(one[0]))) ?? []
+  const isPassed = (name: string) => !OWN_PARAMETER.test(name) && sites.some((site) => site.passesOn(name))
+  const isIgnored = (name: string) => OWN_PARAMETER.test(name) || sites.some((site) => site.ignores(name))
+  const unknown = [...new URLSearchParams(sent).keys()].find((name) => !isPassed(name) && !isIgnored(name))
   if (unknown !== undefined)
     throw refusal(
       `The upstream's answer may depend on the parameter ${JSON.stringify(unknown.slice(0, 40))}, which is not passed on. ` +
         'Leave it out, or have an administrator add it to the setting query_parameters or ignored_parameters of the remote repository',
     )
-  const query = queryOf(parameters.filter(isPassed))
+  const query = queryOf(sent, isPassed)
   if (query.length > MOST_QUERY_BYTES) throw refusal(`The query is longer than ${MOST_QUERY_BYTES} bytes`)
   return query
 }

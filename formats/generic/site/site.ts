@@ -102,8 +102,7 @@ export class Site implements DownloadSite {
 
   requestFor(recorded: string): SiteRequest | undefined {
     const { path, query } = questionAt(recorded)
-    const parameters = [...new URLSearchParams(query)]
-    const isListed = query === queryOf(parameters) && parameters.every(([name]) => this.passesOn(name))
+    const isListed = query === queryOf(query, (name) => this.passesOn(name))
     const url = isListed && (this.isDescribed || !isFolder(path)) && !isEarlierState(path) && this.urlOf(path)
     if (!url) return undefined
     url.search = query

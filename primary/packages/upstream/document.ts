@@ -8,7 +8,7 @@ import { tooSlow, type UpstreamReply } from './client.js'
 
 const inflate = promisify<Uint8Array, { maxOutputLength: number }, Buffer>(gunzip)
 
-const DOCUMENT_MS = 10 * 60_000
+export const DOCUMENT_MS = 10 * 60_000
 /** Somebody is waiting for the answer to an audit, a search or a check, and such an answer is short. */
 export const ANSWER_MS = 60_000
 

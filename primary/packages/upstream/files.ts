@@ -23,6 +23,7 @@ import type { Blobs, WriteOptions } from '../../../protocol/stores/blobs/store.j
 import type { Proposal } from '../../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { fileUrl } from './addresses.js'
+import type { AnnouncedFiles } from './announced-files.js'
 import { type ChecksumFile, checksumsIn, type ExpectedBody, hasChecksum, verifiedBody } from './checksums.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
@@ -54,6 +55,7 @@ export interface UpstreamFilesParts {
   requests: UpstreamRequester
   sideDocuments: Pick<SideDocuments, 'read' | 'sourceOf'>
   sections: Pick<UpstreamSections, 'urlOf' | 'noteUse' | 'noteChange'>
+  announced: Pick<AnnouncedFiles, 'take'>
   documents: Documents
   replaced: Pick<ReplacedFiles, 'compareLists'>
   describeSiteFile: (arrival: SiteArrival) => Promise<SiteRecord>
@@ -171,8 +173,7 @@ export class UpstreamFiles {
       size: kept.size,
       upstreamAt: told,
       body: convert ? convertedBody(this.#parts, repository.scope, owned, verifiedBody(sent, expected), convert) : sent,
-      take: (body, onWriting) =>
-        this.#store(repository, owned, reply, verifiedBody(body, kept), { size: kept.size, onWriting }),
+      take: (body, onWriting) => this.#store(repository, owned, { ...reply, body }, kept, onWriting),
       open: (file) => this.#parts.blobs.open(file, repository.scope),
     })
     arrival.done.then(
@@ -200,13 +201,26 @@ export class UpstreamFiles {
       this.#parts.requests.get(repository, { ...request, headers: { ...UNENCODED, ...always, ...headers }, claim })
   }
 
+  /** An address that was announced earlier may have expired, so only its success counts. */
   async #requestLocated(
+    repository: RepositoryRecord,
+    wanted: OriginFileRequest,
+    claim: TurnClaim,
+  ): Promise<FileReply | undefined> {
+    const announced = this.#parts.announced.take(repository, wanted.path)
+    const first = announced && this.#requestAt(repository, wanted, claim, announced)
+    if (first && (await isAnswered(first.then((found) => found?.reply)))) return first
+    return this.#requestAt(repository, wanted, claim)
+  }
+
+  async #requestAt(
     repository: RepositoryRecord,
     { path, package: subject, owner, held }: OriginFileRequest,
     claim: TurnClaim,
+    announced?: LocatedFile,
   ): Promise<FileReply | undefined> {
     const owned = await owner()
-    const located = owned && (await locateFile(this.#parts, repository, subject, path))
+    const located = owned && (announced ?? (await locateFile(this.#parts, repository, subject, path)))
     if (!owned || !located || (held && held.digest === located.promised?.sha256)) return undefined
     const promised = { ...(!located.convert && located.promised), ...owned.promised }
     const found = { size: located.size, owner: { ...owned, promised }, located }
@@ -327,19 +341,20 @@ export class UpstreamFiles {
     repository: RepositoryRecord,
     wanted: OwnedFile,
     reply: UpstreamReply,
-    body: AsyncIterable<Uint8Array>,
-    arriving: Pick<WriteOptions, 'size' | 'onWriting'>,
+    expected: ExpectedBody,
+    onWriting: WriteOptions['onWriting'],
   ): Promise<FileRecord> {
     const { requests, blobs, metadata, documents, maxFileBytes, ledger, by } = this.#parts
     const format = requests.formatOf(repository)
     const { path } = wanted
-    const options = { hashes: format.hashes, limit: maxFileBytes, ...arriving }
-    const stored = await blobs.write(body, options).catch((error: unknown) => {
+    const options = { hashes: format.hashes, limit: maxFileBytes, size: expected.size, onWriting }
+    const stored = await blobs.write(verifiedBody(reply.body, expected), options).catch((error: unknown) => {
       if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
       throw invalidReply(reply.url, `a file of more than ${maxFileBytes} bytes`)
     })
+    const type = (await hasChecksum(expected)) ? undefined : reply.headers.get('content-type')
     await blamingUpstream(reply.url, async () =>
-      format.upstream?.checkFile?.(path, (await blobs.open(stored, repository.scope)).read()),
+      format.upstream?.checkFile?.(path, (await blobs.open(stored, repository.scope)).read(), type),
     )
     const held = wanted.held ?? (await metadata.file(repository.scope, path))
     const site = siteOf(repository, format.upstream)

@@ -1,6 +1,7 @@
-/** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is kept. */
+/** Files whose address only a further document of the upstream tells (`UpstreamProtocol.locateFile`). Addresses may expire, so none is stored. */
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import type { SiteReader } from '../../../protocol/format/download-site.js'
 import { isMutable } from '../../../protocol/format/moving-paths.js'
 import type { FileLocator, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
 import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
@@ -9,8 +10,9 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamReply } from './client.js'
-import { readDocument } from './document.js'
+import { bodyWithin, codingOf, DOCUMENT_MS, readDocument } from './document.js'
 import { type Documents, documentOf } from './documents.js'
+import { gunzippedBody } from './gzipped-body.js'
 import { blamingUpstream, GONE, requireFound } from './reply.js'
 import type { UpstreamRequester } from './requests.js'
 import type { SideDocuments } from './side-documents.js'
@@ -40,7 +42,11 @@ export function locateFile(
   )
 }
 
-export function locatorOf(parts: LocatingParts, repository: RepositoryRecord, subject: string): FileLocator {
+export function locatorOf(
+  parts: LocatingParts,
+  repository: RepositoryRecord,
+  subject: string,
+): FileLocator & SiteReader {
   const { requests, sideDocuments, documents, metadata, blobs } = parts
   const base = requests.baseOf(repository)
   const get: FileLocator['get'] = async (address, query, mostBytes = MAX_BYTES) => {
@@ -51,13 +57,24 @@ export function locatorOf(parts: LocatingParts, repository: RepositoryRecord, su
     if (reply.status !== 204) requireFound(reply)
     return { url: reply.url.href, headers: reply.headers, body: await readDocument(reply, mostBytes) }
   }
+  async function* stream(address: string): AsyncGenerator<Uint8Array, void, undefined> {
+    const headers = { 'accept-encoding': 'gzip' }
+    const reply = await requests.get(repository, { subject, url: new URL(address, base), headers })
+    try {
+      if (reply.status !== 200) return
+      const body = bodyWithin(reply, DOCUMENT_MS)
+      yield* codingOf(reply) === 'gzip' ? gunzippedBody({ ...reply, body }) : body
+    } finally {
+      reply.cancel()
+    }
+  }
   const recorded: FileLocator['recorded'] = async (path) => {
     const file = await metadata.file(repository.scope, path)
     const isFixed = !isMutable(repository, requests.formatOf(repository), path)
     return file && { digest: file.digest, isFixed, open: () => blobs.open(file, repository.scope) }
   }
   const listedUrls = async () => (await documentOf(documents, repository, subject))?.urls ?? {}
-  return { ...sideDocuments.sourceOf(repository, subject), get, recorded, listedUrls }
+  return { ...sideDocuments.sourceOf(repository, subject), get, stream, recorded, listedUrls }
 }
 
 async function queryRefusal(reply: UpstreamReply): Promise<RegistryError> {

@@ -100,7 +100,13 @@ export async function openUpstreams(
     ending: life.ending,
   })
   life.regularly(() => sightings.mend(), SIGHTINGS_MS, 'dates from a clock that was ahead were not set back')
-  const gateway = new UpstreamQueries({ client, formats, credentials, recorded: findRecorded(pool) })
+  const gateway = new UpstreamQueries({
+    client,
+    formats,
+    credentials,
+    recorded: findRecorded(pool),
+    announced: origin.announced,
+  })
   const absences = openAbsences(join(data, 'absences'), log, life)
   return { client, credentials, documents, listings, absences, blobs, origin, gateway }
 }

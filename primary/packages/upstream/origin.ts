@@ -17,6 +17,7 @@ import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import { LateFiles } from '../snapshots/late-files.js'
 import { fileUrl, urlsElsewhere } from './addresses.js'
+import { AnnouncedFiles } from './announced-files.js'
 import { DateLookups } from './date-lookups.js'
 import { readDocument } from './document.js'
 import { documentOf } from './documents.js'
@@ -59,6 +60,7 @@ const BY = 'upstream'
 export class UpstreamOrigin implements RepositoryOrigin {
   readonly unusable: UnusableAnswers
   readonly drafts: UpstreamDrafts
+  readonly announced = new AnnouncedFiles()
   readonly #parts: UpstreamOriginParts & { maxDocumentBytes: number; by: string; replaced: ReplacedFiles }
   readonly #requests: UpstreamRequests
   readonly #sideDocuments: SideDocuments
@@ -87,6 +89,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
       ...parts,
       requests,
       sections: this.#sections,
+      announced: this.announced,
       sideDocuments: this.#sideDocuments,
       describeSiteFile: (arrival: SiteArrival) => describeSiteFile(parts, arrival),
     }
@@ -235,6 +238,7 @@ export class UpstreamOrigin implements RepositoryOrigin {
     if (listing.sections) return this.#sections.check(repository, listing.sections, name)
     const base = this.#requests.baseOf(repository)
     const needsEntry = neededEntries(this.#parts, repository, name, this.#requests.formatOf(repository).grammar)
+    const source = this.#sideDocuments.sourceOf(repository, name)
     const check: ListingCheck = {
       repository,
       listing: drafting ? withoutLargeDocuments(listing) : listing,
@@ -242,9 +246,13 @@ export class UpstreamOrigin implements RepositoryOrigin {
       isGuess: claim !== undefined && !drafting,
       base,
       before: () => documentOf(parts.documents, repository, name),
-      get: (path, headers) =>
-        this.#requests.get(repository, { subject: name, url: new URL(path, base), headers, claim }),
-      source: this.#sideDocuments.sourceOf(repository, name),
+      get: async (path, headers) => {
+        const url = new URL(path, base)
+        const excerpt = listing.excerpt && (await listing.excerpt(name, url, source, repository.metadataTtlSeconds))
+        if (excerpt) return this.#sideDocuments.replyWithExcerpt(repository, url, excerpt)
+        return this.#requests.get(repository, { subject: name, url, headers, claim })
+      },
+      source,
       contextOf: (reply, headers) => ({
         ...this.#sideDocuments.contextOf(repository, name, reply, headers),
         needsEntry,

@@ -11,6 +11,7 @@ import type { UpstreamGateway } from '../../../protocol/registry/serving/upstrea
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import { folderOf, requestedUrl } from './addresses.js'
+import type { AnnouncedFiles } from './announced-files.js'
 import { quotaOf } from './budget.js'
 import type { UpstreamClient } from './client.js'
 import type { UpstreamCredentials } from './credentials.js'
@@ -22,6 +23,7 @@ export interface UpstreamQueriesParts {
   client: Pick<UpstreamClient, 'get'>
   credentials: Pick<UpstreamCredentials, 'authorization' | 'headers'>
   recorded: UpstreamGateway['recorded']
+  announced: Pick<AnnouncedFiles, 'note'>
 }
 
 const MAX_ANSWER_BYTES = 32 * 1024 * 1024
@@ -82,6 +84,7 @@ export class UpstreamQueries implements UpstreamGateway {
       status: reply.status,
       headers: reply.headers,
       body: await readDocument(reply, MAX_ANSWER_BYTES, ANSWER_MS),
+      announce: (path, file) => this.#parts.announced.note(repository, path, file),
     }
   }
 }

@@ -10,14 +10,14 @@ export const REFUSALS: ReadonlySet<number> = new Set([401, 403])
 /** Statuses that mean "there is nothing here for this repository". Large registries answer 401 or 403 for names that do not exist. */
 export const GONE: ReadonlySet<number> = new Set([...REFUSALS, 404, 410])
 
-export function conditionalHeaders(before: UpstreamDocument | undefined): Record<string, string> {
+export function conditionalHeaders(before: Omit<UpstreamDocument, 'urls'> | undefined): Record<string, string> {
   if (before?.etag !== undefined) return { 'if-none-match': before.etag }
   return before?.modified === undefined ? {} : { 'if-modified-since': before.modified }
 }
 
 export function validators(
   { upstream = '' }: RepositoryRecord,
-  { url, headers }: UpstreamReply,
+  { url, headers }: Pick<UpstreamReply, 'url' | 'headers'>,
 ): Omit<UpstreamDocument, 'urls'> {
   // The validator of a first page says nothing about the pages after it.
   if (nextPageOf({ url, headers })) return { upstream, etag: undefined, modified: undefined }

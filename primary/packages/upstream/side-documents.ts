@@ -5,9 +5,10 @@
 import { LRUCache } from 'lru-cache'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { DocumentSource, LookupSource, SummarizeDocument } from '../../../protocol/format/upstream.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
-import { GONE, nextLinkIn, nextPageOf, requireFound } from './reply.js'
+import { conditionalHeaders, GONE, nextLinkIn, nextPageOf, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 
 export interface SideDocumentsParts {
@@ -21,13 +22,24 @@ const MAX_BYTES = 256 * 1024
 const MAX_PAGES = 200
 /** The pages of a lookup are read one at a time and not kept, so there may be this many times as many pages and bytes. */
 const LOOKUP_FACTOR = 3
-const REMEMBERED = 100
+/** An entry counts for at least a thousandth of this. */
+const REMEMBERED_BYTES = 96 * 1024 * 1024
+
+interface RememberedDocument {
+  atMs: number
+  /** The document or its summary. undefined: there is no such document. */
+  document: Uint8Array | undefined
+  reply: Pick<UpstreamReply, 'url' | 'headers'>
+}
 
 export class SideDocuments {
   readonly #parts: SideDocumentsParts
   /** A copy stays until a newer one has arrived, so a failed request does not fail those who accept its age. */
-  readonly #known = new LRUCache<string, { atMs: number; document: Uint8Array | undefined }>({ max: REMEMBERED })
-  readonly #reading = new Map<string, { atMs: number; document: Promise<Uint8Array | undefined> }>()
+  readonly #known = new LRUCache<string, RememberedDocument>({
+    maxSize: REMEMBERED_BYTES,
+    sizeCalculation: ({ document }) => Math.max(document?.length ?? 0, Math.ceil(REMEMBERED_BYTES / 1000)),
+  })
+  readonly #reading = new Map<string, { atMs: number; copy: Promise<RememberedDocument> }>()
 
   constructor(parts: SideDocumentsParts) {
     this.#parts = parts
@@ -66,22 +78,15 @@ export class SideDocuments {
   }
 
   /** undefined: there is no such document. */
-  async read(
-    repository: RepositoryRecord,
-    name: string,
-    url: URL,
-    summarize?: SummarizeDocument,
-  ): Promise<Uint8Array | undefined> {
-    const headers = { 'accept-encoding': 'gzip' }
-    const reply = await this.#parts.requests.get(repository, { subject: name, url, headers })
-    if (GONE.has(reply.status)) {
-      reply.cancel()
-      return undefined
-    }
-    requireFound(reply)
-    return summarize
-      ? summarize(await readDocument(reply, this.#parts.maxDocumentBytes))
-      : readDocument(reply, MAX_BYTES)
+  async read(repository: RepositoryRecord, name: string, url: URL): Promise<Uint8Array | undefined> {
+    return (await this.#request(repository, name, url)).document
+  }
+
+  /** Presents an excerpt as the upstream's reply, with the address and the date of the summarized document. It cannot be revalidated. */
+  replyWithExcerpt({ scope }: RepositoryRecord, url: URL, excerpt: Uint8Array): UpstreamReply {
+    const { reply } = this.#known.get(keyOf(scope, url, true)) ?? {}
+    const headers = new Map([...(reply?.headers ?? [])].filter(([name]) => name === 'last-modified'))
+    return { status: 200, url: reply?.url ?? url, headers, body: singleChunk(excerpt), cancel: () => undefined }
   }
 
   /** Drops the remembered documents of a repository, because one of them may be what could not be understood. */
@@ -96,20 +101,47 @@ export class SideDocuments {
     maxAgeMs: number,
     summarize: SummarizeDocument | undefined,
   ): Promise<Uint8Array | undefined> {
-    const key = `${repository.scope}\0${url.href}${summarize ? ' summary' : ''}`
+    const key = keyOf(repository.scope, url, summarize !== undefined)
     const nowMs = this.#parts.nowMs()
-    for (const copy of [this.#known.get(key), this.#reading.get(key)])
-      if (copy && nowMs - copy.atMs < maxAgeMs) return copy.document
-    const reading = { atMs: nowMs, document: this.read(repository, name, url, summarize) }
+    const [known, running] = [this.#known.get(key), this.#reading.get(key)]
+    if (known && nowMs - known.atMs < maxAgeMs) return known.document
+    if (running && nowMs - running.atMs < maxAgeMs) return (await running.copy).document
+    const reading = { atMs: nowMs, copy: this.#request(repository, name, url, summarize, known) }
     this.#reading.set(key, reading)
     try {
-      const document = await reading.document
-      if (this.#reading.get(key) === reading || !this.#known.has(key)) this.#known.set(key, { atMs: nowMs, document })
-      return document
+      const copy = await reading.copy
+      if (this.#reading.get(key) === reading || !this.#known.has(key)) this.#known.set(key, copy)
+      return copy.document
     } finally {
       if (this.#reading.get(key) === reading) this.#reading.delete(key)
     }
   }
+
+  /** A document that has a summary may be large, so it is revalidated. */
+  async #request(
+    repository: RepositoryRecord,
+    name: string,
+    url: URL,
+    summarize?: SummarizeDocument,
+    known?: RememberedDocument,
+  ): Promise<RememberedDocument> {
+    const atMs = this.#parts.nowMs()
+    const before = summarize && known?.document ? validators(repository, known.reply) : undefined
+    const headers = { 'accept-encoding': 'gzip', ...conditionalHeaders(before) }
+    const reply = await this.#parts.requests.get(repository, { subject: name, url, headers })
+    const copy = { atMs, document: undefined, reply: { url: reply.url, headers: reply.headers } }
+    if (GONE.has(reply.status) || (before && reply.status === 304)) {
+      reply.cancel()
+      return known && reply.status === 304 ? { ...known, atMs } : copy
+    }
+    requireFound(reply)
+    const whole = await readDocument(reply, summarize ? this.#parts.maxDocumentBytes : MAX_BYTES)
+    return { ...copy, document: summarize ? await summarize(whole) : whole }
+  }
+}
+
+function keyOf(scope: string, { href }: URL, isSummary: boolean): string {
+  return `${scope}\0${href}${isSummary ? ' summary' : ''}`
 }
 
 interface PagedDocument {

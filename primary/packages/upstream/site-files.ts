@@ -2,9 +2,8 @@
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { StoredBlob } from '../../../protocol/contract/records/files.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { DownloadSite, SiteRequest } from '../../../protocol/format/download-site.js'
+import type { DownloadSite, SiteReader, SiteRequest } from '../../../protocol/format/download-site.js'
 import { isMutable } from '../../../protocol/format/moving-paths.js'
-import type { FileLocator } from '../../../protocol/format/upstream.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { UpstreamReply } from './client.js'
@@ -23,7 +22,7 @@ export interface SiteArrival {
   path: string
   stored: StoredBlob
   reply: Pick<UpstreamReply, 'url' | 'redirects' | 'headers'>
-  upstream: FileLocator
+  upstream: SiteReader
 }
 
 export interface SiteRecord {

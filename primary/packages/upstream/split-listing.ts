@@ -24,6 +24,8 @@ interface ListingDocument {
 
 /** Stands for the ETag of a document that does not exist. */
 const ABSENT = '"absent"'
+/** A server that has no further documents may take their addresses for invalid names. */
+const INVALID_NAME: ReadonlySet<number> = new Set([400, 405, 406, 422])
 
 export async function checkSplitListing(check: ListingCheck, parts: PackageListingParts): Promise<OriginCheck> {
   const { repository, listing, name, base, source } = check
@@ -103,7 +105,7 @@ async function fetchDocument(
   known?: UpstreamDocument,
 ): Promise<ListingDocument> {
   const reply = await get(request.path, { 'accept-encoding': 'gzip', ...request.headers, ...conditionalHeaders(known) })
-  if ((known && reply.status === 304) || GONE.has(reply.status)) {
+  if ((known && reply.status === 304) || GONE.has(reply.status) || (key !== name && INVALID_NAME.has(reply.status))) {
     reply.cancel()
     return { key, request, reply, isChanged: reply.status !== 304 && known?.etag !== ABSENT }
   }

@@ -7,6 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { built, type Client, program } from '../../clients/client.js'
 import { composerZip } from '../../support/composer-package.js'
 import { tar, tgz } from '../../support/tar-writer.js'
@@ -83,7 +84,7 @@ async function packagist(folder: string): Promise<ComposerStandIn & { firstCommi
       require: { 'far/twin': '1.36.0', 'far/meta': '*' },
       autoload: { 'psr-4': { 'Far\\': 'src/' }, files: ['code.txt'] },
       bin: ['run'],
-      extra: { patches: { '#3120': 'b.patch', '#27': 'a.patch', 'by name': 'é\u2028.patch' } },
+      extra: { patches: { '#3120': 'b.patch', '#27': 'a.patch', 'by name': 'é\u2028.patch' }, id: '#9007199254740993' },
       abandoned: 'far/next',
       'published-time': '2020-02-02T00:00:00+00:00',
       unknown: { field: true },
@@ -162,6 +163,19 @@ for (const client of [OLD, NEW])
         },
         ...INSTALLED,
       },
+      {
+        title: 'an update that fails names the packages that provide a virtual one',
+        async run(machine) {
+          const { output } = await update(
+            client,
+            machine,
+            { 'far/log-implementation': '*' },
+            { fails: true, isListing: true },
+          )
+          assert.match(output, /following packages provide it:\s+- far\/logger Writes logs/)
+        },
+        ...INSTALLED,
+      },
     ],
     differences: [ADDRESSES],
   })
@@ -208,17 +222,26 @@ async function olderRepository(layout: ComposerLayout, folder: string): Promise<
   upstream.release('far/cloned', '1.0.0', { dist: undefined }, cloned)
   upstream.release('far/tagged', '1.0.0', { dist: undefined, source: upstream.placeOf('far/tagged', '1.0.0').source })
   upstream.forge.commit('far/tagged', { 'code.txt': 'after the tag' })
+  // A source may name a commit by its first digits, or by the id of its tag.
+  const short = upstream.forge.commit('far/short', { 'code.txt': 'short' }).slice(0, 8)
+  upstream.list('far/short', '1.0.0', { source: upstream.placeOf('far/short', short).source })
+  upstream.forge.commit('far/annotated', { 'code.txt': 'annotated' }, '1.0.0')
+  const tag = upstream.forge.idOf('far/annotated', '1.0.0')
+  upstream.list('far/annotated', '1.0.0', { source: upstream.placeOf('far/annotated', tag).source })
+  offerArchive(upstream, 'far/single', '1.0.0', 'file', 'phar', Buffer.from('one file'))
+  offerArchive(upstream, 'far/packed', '1.0.0', 'gzip', 'sql.gz', gzipSync('one packed file'))
   if (layout === 'includes') upstream.release('Far/Capital', '1.0.0')
   return upstream
 }
 
 function olderSteps(client: Client, more: Record<string, string>): ComparedStep<ComposerStandIn>[] {
-  const required = { 'far/mirrored': '*', 'far/preferred': '*', 'far/cloned': '*', 'far/tagged': '*', ...more }
+  const names = ['mirrored', 'preferred', 'cloned', 'tagged', 'short', 'annotated', 'single', 'packed']
+  const required = { ...Object.fromEntries(names.map((name) => [`far/${name}`, '*'])), ...more }
   // Straight at the upstream, Composer reports each address that fails.
   const unsteady = /.*Failed downloading.*\n/g
   return [
     {
-      title: 'archives at mirrors, and versions that have only a source',
+      title: 'archives at mirrors, single files, and versions that have only a source',
       run: async (machine) => void (await update(client, machine, { ...required, 'far/asset': '^1' }, { unsteady })),
       ...INSTALLED,
     },

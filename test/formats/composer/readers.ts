@@ -11,7 +11,7 @@ export function readers(): FuzzTarget[] {
   const source = sourceWith({ 'packages.json': `${JSON.stringify(ROOT)}\n` })
   const index = { ...ROOT, 'available-packages': ['a/leaf'], providers: { 'a/moss': { sha256: SUM } } }
   return [
-    ofBytes('composer indexes', (input) => summarizeIndex(input, undefined, CLIENT), JSON.stringify(index)),
+    ofBytes('composer indexes', (input) => summarizeIndex(input, true, CLIENT), JSON.stringify(index)),
     listing(
       'composer',
       'a/leaf',

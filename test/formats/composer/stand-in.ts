@@ -91,7 +91,11 @@ export class ComposerStandIn {
       }
     this.index.answer('/php/downloads/', status(201))
     this.#serve('advisories/', { advisories: [] })
+    this.#serve('providers/far/log-implementation.json', {
+      providers: [{ name: 'far/logger', description: 'Writes logs', type: 'library' }],
+    })
     return {
+      'providers-api': `${this.url}providers/%package%.json`,
       'metadata-url': '/php/p2/%package%.json',
       'notify-batch': `${this.url}downloads/`,
       'security-advisories': { metadata: true, 'api-url': `${this.url}advisories/` },
@@ -139,9 +143,11 @@ export class ComposerStandIn {
   }
 }
 
-/** A key such as `#12` is written as `12`, in its place, which an object of JavaScript could not keep. */
+/** A key such as `#12` is written as `12`, in its place, which an object of JavaScript could not keep. A value such as `#12` becomes a number. */
 function textOf(document: object): string {
-  return JSON.stringify(document).replace(/"#(?=\d+":)/g, '"')
+  return JSON.stringify(document)
+    .replace(/"#(?=\d+":)/g, '"')
+    .replace(/"#(\d+)"/g, '$1')
 }
 
 /** Shortens entries in the way of composer/metadata-minifier. */

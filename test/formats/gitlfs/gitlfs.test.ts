@@ -226,9 +226,7 @@ describe('Git LFS', () => {
       { ...pointerOf('moss'), actions: { download: { href: host.url } } },
       { ...pointerOf('fern'), error: { code: 404, message: 'Object does not exist' } },
     ]
-    host.answer('/hill/objects/batch', (_, reply) => {
-      reply.end(JSON.stringify({ objects: host.asked.length === 4 ? objects.slice(0, 1) : objects }))
-    })
+    host.answer('/hill/objects/batch', bytes(Buffer.from(JSON.stringify({ objects }))))
     await fleet.repository('source', 'gitlfs', { type: 'remote', upstream: host.url })
     await fleet.repository('front', 'gitlfs', { type: 'virtual', members: ['open', 'source'] })
     await push('open/hill', 'reed')
@@ -238,6 +236,7 @@ describe('Git LFS', () => {
     assert.deepEqual(await download('front', 'moss', 'unmentioned'), ['download', 502])
     assert.equal(host.asked.length, 3)
     assert.equal(await (await bob(`/repository/source/hill/${lfsPath('moss')}`)).text(), 'moss')
+    assert.equal(host.count('/hill/objects/batch'), 3)
 
     host.answer('/hill/objects/batch', status(503))
     for (const isCutOff of [false, true]) {
@@ -248,6 +247,23 @@ describe('Git LFS', () => {
       }
     }
   })
+
+  for (const code of [400, 401, 403])
+    it(`an address from a batch that has expired with the status ${code} is replaced`, async (t) => {
+      const host = await scriptedUpstream(bytes(Buffer.from(`moss ${code}`)))
+      t.after(() => host.close())
+      const offer = (href: string) => {
+        const objects = [{ ...pointerOf(`moss ${code}`), actions: { download: { href } } }]
+        host.answer('/objects/batch', bytes(Buffer.from(JSON.stringify({ objects }))))
+      }
+      await fleet.repository(`expiring-${code}`, 'gitlfs', { type: 'remote', upstream: host.url })
+      offer(`${host.url}expired?signature=1`)
+      assert.deepEqual(await batch(bob, `expiring-${code}`, 'download', `moss ${code}`), ['download'])
+      host.answer('/expired?signature=1', status(code))
+      offer(`${host.url}valid`)
+      assert.equal(await (await bob(`/repository/expiring-${code}/${lfsPath(`moss ${code}`)}`)).text(), `moss ${code}`)
+      assert.equal(host.count('/expired?signature=1'), 1)
+    })
 
   it('a batch does not offer an object whose bytes the primary has lost, not even at a node', async () => {
     await fleet.repository('over', 'gitlfs', { type: 'virtual', members: ['open'] })

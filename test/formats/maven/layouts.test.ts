@@ -141,8 +141,8 @@ describe("files outside of Maven's own layout", () => {
       const own = fleet.ledger.state.repository('own') ?? assert.fail()
       await fleet.repository('own', 'maven', { ...own, rules: { ...NO_RULES, blocked } })
       await mirrorWith({ blocked })
-      // Here, a path without a build means the newest one that is allowed.
-      assert.deepEqual(await statuses('own'), [403, 404, 200])
+      assert.deepEqual(await statuses('own'), [403, 403, 200])
+      assert.match(await text('com/acme/lib/2.0-SNAPSHOT/lib-2.0-SNAPSHOT.jar', 'own'), /is blocked in own: broken/)
       assert.deepEqual(await statuses('mirror'), [403, 403, 200])
       assert.equal((await explained()).rule, 'blocked')
     })

@@ -91,6 +91,27 @@ describe('the commands for download sites', () => {
     assert.match(output, /manifest-version.*v22\.10\.0/s)
   })
 
+  it('the tokens that Deno has for other servers stay in its variable', async () => {
+    const { key } = await mirrors.mirror({ preset: 'jsr' })
+    const own = { DENO_AUTH_TOKENS: 'other@modules.example' }
+    const both = /^\S+@127\.0\.0\.1:\d+;other@modules\.example$/m
+    await writeFile(join(home, 'tokens.sh'), 'echo "$DENO_AUTH_TOKENS" > tokens.txt')
+    const written = () => readFile(join(home, 'tokens.txt'), 'utf8')
+    const { stdout } = await cairn('node create modules --ephemeral --json')
+    const joining = { CAIRN_JOIN: JSON.parse(stdout).join_token, CAIRN_MDNS: 'no' }
+    await cairn(`run --no-record --repository ${key} -- sh tokens.sh`, { ...own, ...joining })
+    assert.match(await written(), both)
+    await cairn(`connect --yes --client deno --repository ${key}`)
+    for (const [variables, expected] of [
+      [own, both],
+      [{}, /^[^;\s]+@[\d.:]+$/m],
+    ] as const) {
+      await succeeds(program('sh'), ['-c', '. ~/.profile; sh tokens.sh'], { cwd: home, home, variables })
+      assert.match(await written(), expected)
+    }
+    await cairn('connect --undo --yes')
+  })
+
   it('the answer to a query is verified against its own record', async () => {
     const { site, read, key } = await mirrors.mirror({ query_parameters: 'os, arch' })
     site.put('tool', 'default')

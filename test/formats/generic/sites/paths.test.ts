@@ -107,6 +107,24 @@ describe('the mirror of a download site', () => {
       assert.equal(await read(encodeURI(path)), '200 right')
     })
 
+  for (const encoding of ['identity', 'gzip'])
+    it(`a file is compared with the last line of a list of 14 MB that is sent as ${encoding}`, async () => {
+      const { site, read } = await mirrors.mirror({ moving_paths: 'latest' })
+      const list = `${`${sha256('')}  other-größe.zip\n`.repeat(170_000)}${sha256('right')}  größe.zip`
+      site.put('SHA256SUMS', encoding === 'gzip' ? gzipSync(list) : list, { headers: { 'content-encoding': encoding } })
+      site.put('größe.zip', 'wrong')
+      assert.match(await read(encodeURI('größe.zip')), /^502 .*has not the sha256 in SHA256SUMS/)
+      site.put('größe.zip', 'right')
+      assert.equal(await read(encodeURI('größe.zip')), '200 right')
+    })
+
+  it('an endless reply that is no list of checksums is given up, and the file is served', async () => {
+    const { site, read } = await mirrors.mirror({ moving_paths: 'latest' })
+    site.put('tool.zip', 'tool')
+    site.answer('/SHA256SUMS', (_, response) => void response.write(Buffer.alloc(200_000, 'no checksum\n')))
+    assert.equal(await read('tool.zip'), '200 tool')
+  })
+
   it('a large file that contradicts its checksum never reaches its end', async () => {
     const { site, get } = await mirrors.mirror({ preset: 'gradle' })
     site.put('gradle.zip', randomBytes(6_000_000))
@@ -184,6 +202,12 @@ describe('the mirror of a download site', () => {
     assert.equal(await read('desktop/15.3.0?platform=win32&arch=x64'), '200 win32')
     assert.equal(await read('desktop/15.3.0?arch=x64&platform=linux&cairn-signature=secret'), '200 linux')
     assert.equal(site.asked.length, 2)
+  })
+
+  it('a parameter without a value reaches the upstream as it was sent', async () => {
+    const { site, read } = await mirrors.mirror({ query_parameters: 'raw' })
+    for (const query of ['raw', 'raw=']) site.answer(`/tool?${query}`, (_, response) => void response.end(query))
+    assert.deepEqual([await read('tool?raw'), await read('tool?raw=')], ['200 raw', '200 raw='])
   })
 
   it('a parameter that is not listed is refused or ignored, and reaches the upstream in no spelling', async () => {

@@ -77,6 +77,33 @@ describe('a web page from an upstream', () => {
       for (const text of [real, ...excuses]) assert.equal(await served(text), real)
     })
 
+  for (const [format, path, ...real] of [
+    ['go', 'example.com/moss/@v/vN.0.0.mod', 'module example.com/moss', '// A replacement', 'go 1.22\n', ''],
+    ['maven', 'org/left/app/N/app-N.jar', 'PK and the rest', '#!/bin/sh'],
+    [
+      'maven',
+      'org/left/app/N/app-N.pom',
+      '<?xml version="1.0"?>\n<project/>',
+      `<!-- ${'long '.repeat(500)}--><project/>`,
+    ],
+    ['maven', 'org/left/app/N/app-N.module', '{ "formatVersion": "1.1" }'],
+  ] as const)
+    it(`is not stored as ${path} when it is another text without a checksum`, async () => {
+      for (const [at, text] of real.entries()) {
+        const numbered = format === 'go' ? path.replace('N.0', `1.${at}`) : path.replaceAll('N', String(at))
+        const served = async (body: string, type: string) => {
+          upstream.answer(`/${numbered}`, bytes(Buffer.from(body), { 'content-type': type }))
+          fleet.nowMs += 61_000
+          const reply = await get(format, numbered)
+          return reply.ok ? reply.text() : reply.status
+        }
+        assert.equal(await served('Down for maintenance', 'text/plain'), 502)
+        assert.equal(await served('{"error":"busy"}', 'application/json'), 502)
+        assert.equal(await served('<?xml version="1.0"?><Error/>', 'application/xml'), 502)
+        assert.equal(await served(text, 'text/plain'), text)
+      }
+    })
+
   it('is not remembered as the service index of a NuGet registry', async () => {
     const versions = () => get('nuget', 'v3/package/moss/index.json')
     usual = bytes(PAGE)
@@ -155,7 +182,7 @@ describe('a web page from an upstream', () => {
   })
 
   it('is served if it has the checksum that the upstream gives', async () => {
-    upstream.answer(`/${JAR}`, bytes(PAGE))
+    upstream.answer(`/${JAR}`, bytes(PAGE, { 'content-type': 'text/plain' }))
     upstream.answer(`/${JAR}.sha1`, bytes(Buffer.from(createHash('sha1').update(PAGE).digest('hex'))))
     assert.equal(await (await get('maven', JAR)).text(), String(PAGE))
   })
