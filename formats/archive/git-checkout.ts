@@ -24,8 +24,8 @@ export async function checkOut(
   project: string,
   reference: string,
 ): Promise<AsyncIterable<CheckedOutFile> | undefined> {
-  const isCommit = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/.test(reference)
-  const commit = isCommit ? reference : await commitNamed(get, project, reference)
+  const isCommit = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/i.test(reference)
+  const commit = isCommit ? reference.toLowerCase() : await commitNamed(get, project, reference)
   const fetched = commit === undefined ? undefined : await readCommit(get, project, commit, true)
   return fetched && filesOf(fetched)
 }

@@ -1,6 +1,6 @@
 /**
  * JavaScript sorts the keys of an object that are numbers, and PHP keeps their order. Composer's plugins depend on that order, as for patches
- * that are named after issues. JavaScript also rounds integers that PHP keeps, such as ids of 64 bits. Such keys and the values of such fields
+ * that are named after issues. JavaScript also rounds integers that PHP keeps, such as ids of 64 bits. Such keys and integers
  * therefore carry a mark between parsing and writing. What is stored and sent has no marks.
  */
 
@@ -8,9 +8,13 @@
 const MARK = '\\ue000'
 
 export function withMarks(json: string): string {
-  return json
-    .replace(/(?<!\\)"(\d{1,10}"\s{0,20}:)/g, `"${MARK}$1`)
-    .replace(/(\w"\s{0,20}:\s{0,20})(-?[1-9]\d{15,18})(?=\s{0,20}[,}])/g, `$1"${MARK}$2"`)
+  const marked = json.replace(/(?<!\\)"(\d{1,10}"\s{0,20}:)/g, `"${MARK}$1`)
+  if (!/[\s:,[]-?\d{16}/.test(marked)) return marked
+  let isInString = false
+  return marked.replace(/\\.|"|(?<=[\s:,[])-?[1-9]\d{15,18}(?=\s{0,20}[,}\]])/g, (token) => {
+    if (token === '"') isInString = !isInString
+    return isInString || /^["\\]/.test(token) ? token : `"${MARK}${token}"`
+  })
 }
 
 /** Latin-1 keeps every byte. */
@@ -22,5 +26,5 @@ export function bytesWithMarks(json: Buffer): Buffer {
 export function unmarkedJson(value: object): string {
   return JSON.stringify(value)
     .replace(/"\ue000(?=\d{1,10}":)/g, '"')
-    .replace(/(?<=\w":)"\ue000(-?[1-9]\d{15,18})"/g, '$1')
+    .replace(/(?<=[:,[])"\ue000(-?[1-9]\d{15,18})"(?!:)/g, '$1')
 }

@@ -29,10 +29,10 @@ function addressesOfCommit(path: string, listed: readonly [string, string][]): s
   const wanted = superseded(path) === undefined ? undefined : parseArchivePath(path)
   // A commit that is listed under another version is served only there, so that the rules about that version hold.
   if (!wanted || listed.some(([key, url]) => key.includes(wanted.stem) || url.includes(wanted.stem))) return []
-  const folder = path.slice(0, path.lastIndexOf('/') + 1)
   return listed.flatMap(([key, url]) => {
-    const [head = '', type] = key.startsWith(folder) ? key.slice(folder.length).split(/[. ]/) : []
-    return path.endsWith(`.${type}`) && isWholeCommit(head) && url.includes(head)
+    const [listedPath = ''] = key.split(' ')
+    const head = parseArchivePath(listedPath)?.stem ?? ''
+    return isWholeCommit(head) && url.includes(head) && listedPath.replace(`/${head}.`, `/${wanted.stem}.`) === path
       ? url.replaceAll(head, wanted.stem)
       : []
   })

@@ -21,9 +21,9 @@ const BEGINNING = '1970-01-01T00:00:00.000Z'
 const LOOKUP = '/lookup/'
 const MAX_VERSION = 256
 const MOST_LINES = 100_000
-/** The go.mod of a replacement needs no line with `module`, and may be empty. */
+/** The go.mod of a replacement needs no line with `module`, and may be empty. No sentence follows that word, as in "module not found". */
 const GO_MOD =
-  /^(?:\xef\xbb\xbf)?\s*(?:$|\/[/*]|(?:go|godebug|toolchain|tool|require|replace|exclude|retract|ignore)[\s(]|module[\s("])|\n[ \t]*module\s/
+  /^(?:\xef\xbb\xbf)?\s*(?:$|\/[/*]|(?:go|godebug|toolchain|tool|require|replace|exclude|retract|ignore)[\s(]|module(?! \w+ \w)[\s("])|\n[ \t]*module\s/
 /** Tiles and records never change, but `supported` and `latest` can. */
 const DATABASE =
   /^(sumdb\/[^@]+?)\/(?:(supported|latest)|lookup\/.+|tile\/\d+\/(?:data|\d+)\/(?:x\d{3}\/)*\d{3}(?:\.p\/\d+)?)$/s

@@ -4,20 +4,22 @@
  */
 import { checkBeginning } from '../text/checked-beginning.js'
 
+/** An executable archive begins with a script, which has no `#!` if it also runs on Windows. */
+const HEAD_BYTES = 64 * 1024
 const TEXT = /^(?:text\/|application\/(?:[\w.-]{1,60}\+)?(?:json|xml)\b)/i
 /** A comment or a document type may be longer than what is read, and UTF-16 has zero bytes. */
 const XML = /<(?:\w{1,40}:)?(?:project|model|metadata|ivy-module)\b|<!|\0/
 const BEGINNINGS: readonly [path: RegExp, beginning: RegExp][] = [
-  // An executable archive may begin with a script.
   [/\.(?:jar|war|ear|aar|zip|klib|hpi|nbm)$/, /^PK|^#!|\0/],
   [/\.(?:gz|tgz|bz2|xz|exe|dll|so|dylib)$/, /^#!|[\0\x8b]|^BZh/],
   [/\.pom$|\/(?:maven-metadata|ivy)\.xml$/, XML],
   [/\.module$/, /"formatVersion"/],
-  [/\.asc$/, /-----BEGIN PGP|^[\x80-\xff]/],
+  // A signature follows the ending of its file. Other files with this ending are AsciiDoc.
+  [/\.[a-z][a-z\d]{1,11}\.asc$/, /-----BEGIN PGP|^[\x80-\xff]/],
 ]
 
 /** Throws `invalid`. */
 export async function refuseExcuse(path: string, body: AsyncIterable<Uint8Array>, unconfirmedType = ''): Promise<void> {
   const [, beginning] = (TEXT.test(unconfirmedType) && BEGINNINGS.find(([kind]) => kind.test(path))) || []
-  if (beginning) await checkBeginning(path, body, beginning)
+  if (beginning) await checkBeginning(path, body, beginning, HEAD_BYTES)
 }

@@ -104,13 +104,14 @@ async function newestFile({ repository }: FileCall, path: string): Promise<FileR
   const asked = artifactAt(path)
   if (!asked || !needsBuild(asked)) return undefined
   const found = await newestPath(repository, asked)
-  return found === undefined ? refuseBlocked(repository, asked) : repository.file(found)
+  return found === undefined ? refuseBlocked(repository, asked, path) : repository.file(found)
 }
 
 /** The builds of a blocked snapshot are hidden. A 404 would give no reason, and would make the client look elsewhere. */
-function refuseBlocked(repository: Repository, { package: name, base }: ArtifactPath): undefined {
+function refuseBlocked(repository: Repository, { package: name, base }: ArtifactPath, path: string): undefined {
   const snapshot = { package: name, version: base, publishedAt: '', files: [], meta: '' }
-  for (const { record, screen } of membersOf(repository)) {
+  for (const { record, screen, restriction } of membersOf(repository)) {
+    if (restriction && !restriction.showsFile(path)) continue
     const refusal = record.type === 'local' ? screen?.judge(snapshot) : undefined
     if (refusal?.rule === 'blocked') throw errorOf(refusal, snapshot)
   }

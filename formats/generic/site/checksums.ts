@@ -1,5 +1,6 @@
 /** Compares a file that has arrived with every checksum that its site publishes. A site that publishes none contradicts nothing. */
 import { createHash } from 'node:crypto'
+import { TextDecoder } from 'node:util'
 import type { ArrivedSiteFile } from '../../../protocol/format/download-site.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { PublishedSum } from './preset.js'
@@ -17,6 +18,16 @@ export function sumOf(hex: string | undefined): PublishedSum | undefined {
   return hex === undefined || algorithm === undefined ? undefined : { algorithm, hex: hex.toLowerCase() }
 }
 
+/** Windows PowerShell writes UTF-16, whose byte order mark begins with a byte that UTF-8 lacks. */
+function decoderFor(beginning: Uint8Array): TextDecoder {
+  return new TextDecoder(beginning[0] === 0xff ? 'utf-16le' : 'utf-8')
+}
+
+/** Reads a document that is about this file alone. */
+export function sumInOwnDocument(document: Uint8Array, name: string): PublishedSum | undefined {
+  return sumInText(decoderFor(document).decode(document), name, true)
+}
+
 /** `isOwn`: the document is about this file alone, so its only line counts under any name. */
 export function sumInText(text: string, name: string, isOwn: boolean): PublishedSum | undefined {
   const lines = text.split('\n').flatMap((line) => line.trim() || [])
@@ -30,9 +41,10 @@ export async function sumInList(
   name: string,
   title: string,
 ): Promise<PublishedSum | undefined> {
-  const decoder = new TextDecoder()
+  let decoder: TextDecoder | undefined
   let [bytes, rest, isList] = [0, '', false]
   for await (const chunk of list) {
+    decoder ??= decoderFor(chunk)
     const text = rest + decoder.decode(chunk, { stream: true })
     if (bytes === 0 && /^\s*</.test(text)) return undefined
     const end = text.lastIndexOf('\n') + 1

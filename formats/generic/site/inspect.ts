@@ -12,7 +12,7 @@ import { queryOf, questionAt } from '../../../protocol/format/site-question.js'
 import { urlBelow } from '../../../protocol/format/upstream-url.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filesBeside } from '../../text/beside.js'
-import { requireSum, sumInList, sumInText, sumOf } from './checksums.js'
+import { requireSum, sumInList, sumInOwnDocument, sumOf } from './checksums.js'
 import { type ChecksumSource, fileNameOf, type PublishedSum, type SitePreset } from './preset.js'
 import { parseState, type SiteState } from './state.js'
 
@@ -74,7 +74,7 @@ async function publishedSum(
   const url = urlBelow(new URL('.', file), document)
   if (!parse && !document.startsWith(`${name}.`))
     return sumInList(upstream.stream(url.href), name, document).catch(ignoreUnreadable)
-  if (!parse) return sumInText(String((await read(url)) ?? ''), name, true)
+  if (!parse) return sumInOwnDocument((await read(url)) ?? Buffer.alloc(0), name)
   const summarize = async (whole: Uint8Array) => Buffer.from(JSON.stringify(parse(Buffer.from(whole).toString())))
   const summary = await upstream.read(url.href, REMEMBERED_SECONDS, summarize).catch(ignoreUnreadable)
   const sums: Record<string, string> = JSON.parse(Buffer.from(summary ?? '{}').toString())
@@ -96,7 +96,7 @@ async function companionsOf(
       const encoded = content.toString('base64')
       if (SIGNATURE.test(ending)) return encoded === before[ending] ? [] : [[ending, encoded]]
       const name = fileNameOf(file.path)
-      const sum = sumInText(String(content), name, true)
+      const sum = sumInOwnDocument(content, name)
       if (sum) await requireSum(file, sum, name + ending)
       return [[ending, encoded]]
     }),
@@ -145,4 +145,6 @@ function readingOnce(upstream: SiteReader): ReadDocument {
 /** An upstream that sends something else has no such document. One that breaks off or is unavailable fails the download. */
 function ignoreUnreadable(error: unknown): undefined {
   if (!(error instanceof RegistryError && error.code === 'upstream')) throw error
+  // Only zlib notices that a compressed document ends too early.
+  if (error.cause instanceof Error && 'code' in error.cause && error.cause.code === 'Z_BUF_ERROR') throw error
 }

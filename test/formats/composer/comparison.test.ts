@@ -84,7 +84,12 @@ async function packagist(folder: string): Promise<ComposerStandIn & { firstCommi
       require: { 'far/twin': '1.36.0', 'far/meta': '*' },
       autoload: { 'psr-4': { 'Far\\': 'src/' }, files: ['code.txt'] },
       bin: ['run'],
-      extra: { patches: { '#3120': 'b.patch', '#27': 'a.patch', 'by name': 'é\u2028.patch' }, id: '#9007199254740993' },
+      extra: {
+        patches: { '#3120': 'b.patch', '#27': 'a.patch', 'by name': 'é\u2028.patch' },
+        id: '#9007199254740993',
+        'ids?': ['#9007199254740995', '1,9007199254740993,'],
+        größé: '#9007199254740997',
+      },
       abandoned: 'far/next',
       'published-time': '2020-02-02T00:00:00+00:00',
       unknown: { field: true },
@@ -228,6 +233,8 @@ async function olderRepository(layout: ComposerLayout, folder: string): Promise<
   upstream.forge.commit('far/annotated', { 'code.txt': 'annotated' }, '1.0.0')
   const tag = upstream.forge.idOf('far/annotated', '1.0.0')
   upstream.list('far/annotated', '1.0.0', { source: upstream.placeOf('far/annotated', tag).source })
+  const capitals = upstream.forge.commit('far/capitals', { 'code.txt': 'capitals' }).toUpperCase()
+  upstream.list('far/capitals', '1.0.0', { source: upstream.placeOf('far/capitals', capitals).source })
   offerArchive(upstream, 'far/single', '1.0.0', 'file', 'phar', Buffer.from('one file'))
   offerArchive(upstream, 'far/packed', '1.0.0', 'gzip', 'sql.gz', gzipSync('one packed file'))
   if (layout === 'includes') upstream.release('Far/Capital', '1.0.0')
@@ -235,7 +242,7 @@ async function olderRepository(layout: ComposerLayout, folder: string): Promise<
 }
 
 function olderSteps(client: Client, more: Record<string, string>): ComparedStep<ComposerStandIn>[] {
-  const names = ['mirrored', 'preferred', 'cloned', 'tagged', 'short', 'annotated', 'single', 'packed']
+  const names = ['mirrored', 'preferred', 'cloned', 'tagged', 'short', 'annotated', 'capitals', 'single', 'packed']
   const required = { ...Object.fromEntries(names.map((name) => [`far/${name}`, '*'])), ...more }
   // Straight at the upstream, Composer reports each address that fails.
   const unsteady = /.*Failed downloading.*\n/g

@@ -59,6 +59,17 @@ describe("Composer's upstreams", () => {
     assert.equal((await composer.lock?.find(repository, version))?.[0]?.path, archive('1.0.0', '1'))
   })
 
+  for (const name of ['.htaccess', 'tool(1).phar'])
+    it(`the single file ${name} of a branch is served at its head, and at an earlier commit`, async () => {
+      const [head, earlier] = ['a'.repeat(40), 'b'.repeat(40)]
+      for (const commit of [head, earlier]) upstream.forge.answer(`/${commit}/${name}`, bytes(Buffer.from(commit)))
+      const dist = { type: 'file', url: `${upstream.forge.url}${head}/${name}`, reference: head }
+      offer('~dev', entry('dev-main', 'a', { dist }))
+      const { url } = JSON.parse(await text(`all/p2/${NAME}~dev.json`)).packages[NAME][0].dist
+      for (const commit of [head, earlier])
+        assert.equal(await text(url.replace(/^.*\/repository\//, '').replace('%reference%', commit)), commit)
+    })
+
   it('the refusal of a forge and its used-up quota are not taken for a missing archive', async () => {
     offer('', entry('1.0.0', '1'))
     upstream.forge.answer('/far/lib/zipball/1', status(404))

@@ -147,6 +147,21 @@ describe("files outside of Maven's own layout", () => {
       assert.equal((await explained()).rule, 'blocked')
     })
 
+  it('the reason for the block of a SNAPSHOT is told only to the readers of its folder', async () => {
+    const blocked = [{ name: 'com.acme:lib', versions: '2.0-SNAPSHOT', reason: 'broken' }]
+    await fleet.repository('secret', 'maven', { public: false, rules: { ...NO_RULES, blocked } })
+    await fleet.repository('front', 'maven', { type: 'virtual', members: ['secret'] })
+    for (const [path, expected] of [
+      ['com/acme/other/', 404],
+      ['com/acme/lib/', 403],
+    ] as const) {
+      await fleet.configure([grant('bob', 'secret', { path })])
+      const send = fleet.client('primary', `Bearer ${await fleet.token('bob')}`)
+      for (const file of ['lib-2.0-SNAPSHOT.jar', 'lib-2.0-SNAPSHOT.jar.sha1'])
+        assert.equal((await send(`/repository/front/com/acme/lib/2.0-SNAPSHOT/${file}`)).status, expected, path)
+    }
+  })
+
   for (const how of ['published here', 'reserved'])
     it(`no path and no folder tells an upstream a name that is ${how}`, async () => {
       if (how === 'reserved') await mirrorWith({ reservedNames: ['com.acme:lib'] })

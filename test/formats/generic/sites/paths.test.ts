@@ -118,6 +118,26 @@ describe('the mirror of a download site', () => {
       assert.equal(await read(encodeURI('größe.zip')), '200 right')
     })
 
+  for (const document of ['SHA256SUMS', 'tool.zip.sha256']) {
+    const line = `${sha256('right')}  tool.zip\r\n`
+
+    it(`a file is compared with a ${document} in UTF-16, as Windows PowerShell writes it`, async () => {
+      const { site, read } = await mirrors.mirror({ moving_paths: 'latest' })
+      site.put(document, Buffer.from(`\ufeff${line}`, 'utf16le'))
+      site.put('tool.zip', 'wrong')
+      assert.match(await read('tool.zip'), /^502 .*has not the sha256/)
+      site.put('tool.zip', 'right')
+      assert.equal(await read('tool.zip'), '200 right')
+    })
+
+    it(`a file is not kept while its compressed ${document} ends too early`, async () => {
+      const { site, read } = await mirrors.mirror({ moving_paths: 'latest' })
+      site.put(document, gzipSync(line).subarray(0, 30), { headers: { 'content-encoding': 'gzip' } })
+      site.put('tool.zip', 'wrong')
+      assert.match(await read('tool.zip'), /^502 .*cannot be unpacked/)
+    })
+  }
+
   it('an endless reply that is no list of checksums is given up, and the file is served', async () => {
     const { site, read } = await mirrors.mirror({ moving_paths: 'latest' })
     site.put('tool.zip', 'tool')

@@ -78,13 +78,29 @@ describe('a web page from an upstream', () => {
     })
 
   for (const [format, path, ...real] of [
-    ['go', 'example.com/moss/@v/vN.0.0.mod', 'module example.com/moss', '// A replacement', 'go 1.22\n', ''],
-    ['maven', 'org/left/app/N/app-N.jar', 'PK and the rest', '#!/bin/sh'],
+    [
+      'go',
+      'example.com/moss/@v/vN.0.0.mod',
+      'module example.com/moss',
+      'module moss // the old one',
+      '// A replacement',
+      'go 1.22\n',
+      '',
+    ],
+    [
+      'maven',
+      'org/left/app/N/app-N.jar',
+      'PK and the rest',
+      '#!/bin/sh',
+      `${'@echo off\n'.repeat(500)}PK\x03\x04\x14\0`,
+    ],
+    ['maven', 'org/left/app/N/app-N.jar.asc', '-----BEGIN PGP SIGNATURE-----'],
     [
       'maven',
       'org/left/app/N/app-N.pom',
       '<?xml version="1.0"?>\n<project/>',
       `<!-- ${'long '.repeat(500)}--><project/>`,
+      `${'\n'.repeat(2000)}<project/>`,
     ],
     ['maven', 'org/left/app/N/app-N.module', '{ "formatVersion": "1.1" }'],
   ] as const)
@@ -98,11 +114,18 @@ describe('a web page from an upstream', () => {
           return reply.ok ? reply.text() : reply.status
         }
         assert.equal(await served('Down for maintenance', 'text/plain'), 502)
+        assert.equal(await served('module not found', 'text/plain'), 502)
         assert.equal(await served('{"error":"busy"}', 'application/json'), 502)
         assert.equal(await served('<?xml version="1.0"?><Error/>', 'application/xml'), 502)
         assert.equal(await served(text, 'text/plain'), text)
       }
     })
+
+  it('is not suspected in a Maven artifact of AsciiDoc, which has the ending of a signature', async () => {
+    const path = 'org/left/app/1.0/app-1.0-guide.asc'
+    upstream.answer(`/${path}`, bytes(Buffer.from('= Guide'), { 'content-type': 'text/plain' }))
+    assert.equal(await (await get('maven', path)).text(), '= Guide')
+  })
 
   it('is not remembered as the service index of a NuGet registry', async () => {
     const versions = () => get('nuget', 'v3/package/moss/index.json')
