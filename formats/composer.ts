@@ -17,7 +17,7 @@ import { installed } from './composer/installed.js'
 import { lock } from './composer/lock.js'
 import { readMalware } from './composer/malware.js'
 import { readPackage, readRoot } from './composer/metadata.js'
-import { FILE_NAME, ownPath } from './composer/path.js'
+import { ownPath } from './composer/path.js'
 import { readProviders } from './composer/providers.js'
 import { publish } from './composer/publish.js'
 import { listNames, search } from './composer/search.js'
@@ -47,8 +47,7 @@ export const composer: Format = {
       params: { vendor: PART, document: /[a-z0-9_.-]+(?:~dev)?\.json/ },
       subject: packageIn,
     }),
-    read('/:vendor/:name/:version/:file', download, { params }),
-    read('/:vendor/:name/:version/:file/:single', download, { params: { ...params, single: FILE_NAME } }),
+    read('/:vendor/:name/:version/:file*', download, { params: { ...params, file: /[^/]+(?:\/[^/]+)?/ } }),
 
     write('DELETE', '/:vendor/:name/:version/:file', remove, { params, action: 'delete' }),
     write('PUT', '/packages/upload/:vendor/:name/:version*', publish, { params, subject: packageIn }),

@@ -6,7 +6,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { currentVersions } from './metadata.js'
 import { isCommit, isWholeCommit, parseArchivePath } from './path.js'
 
-type ArchiveCall = RouteCall<{ vendor: string; name: string; version: string; file: string; single?: string }>
+type ArchiveCall = RouteCall<{ vendor: string; name: string; version: string; file: string }>
 
 export async function download(call: ArchiveCall): Promise<Reply> {
   const path = pathOf(call)
@@ -31,8 +31,8 @@ export async function remove(call: ArchiveCall): Promise<Reply> {
   return empty(204)
 }
 
-function pathOf({ params: { vendor, name, version, file, single } }: ArchiveCall): string {
-  return `${vendor}/${name}/${version}/${file}${single === undefined ? '' : `/${single}`}`
+function pathOf({ params: { vendor, name, version, file } }: ArchiveCall): string {
+  return `${vendor}/${name}/${version}/${file}`
 }
 
 function noArchive(path: string): RegistryError {

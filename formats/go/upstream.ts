@@ -9,7 +9,7 @@ import type { DocumentSource, UpstreamProtocol } from '../../protocol/format/ups
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
-import { checkBeginning } from '../text/checked-beginning.js'
+import { checkBeginning, isLabelledAsText } from '../text/checked-beginning.js'
 import { isObject, parseJson } from '../text/json.js'
 import { plausibleTime } from '../text/time.js'
 import { parseModuleFile, pathOf } from './address.js'
@@ -41,8 +41,9 @@ export const upstream: UpstreamProtocol = {
     unlisted: (path) => fileAt(path)?.version,
     datedBy: ({ package: module, version }) => [pathOf(module, version, 'mod'), pathOf(module, version, 'info')],
   },
-  checkFile: async (path, body) => {
-    if (path.startsWith('sumdb/')) return
+  checkFile: async (path, body, unconfirmedType) => {
+    // The go command ignores unknown lines in the go.mod of a dependency, so its beginning alone proves nothing.
+    if (path.startsWith('sumdb/') || (path.endsWith('.mod') && !isLabelledAsText(unconfirmedType))) return
     await checkBeginning(path, body, path.endsWith('.zip') ? /^PK/ : path.endsWith('.mod') ? GO_MOD : /"Version"/i)
   },
   mutable: (path) => fileAt(path)?.changes ?? false,

@@ -2,11 +2,10 @@
  * Tells a server's excuse with the status 200 from a file that has no checksum. Upstreams may have any bytes under any name, so a file is
  * refused only if it is labelled as a text, and also begins otherwise than its kind does.
  */
-import { checkBeginning } from '../text/checked-beginning.js'
+import { checkBeginning, isLabelledAsText } from '../text/checked-beginning.js'
 
 /** An executable archive begins with a script, which has no `#!` if it also runs on Windows. */
 const HEAD_BYTES = 64 * 1024
-const TEXT = /^(?:text\/|application\/(?:[\w.-]{1,60}\+)?(?:json|xml)\b)/i
 /** A comment or a document type may be longer than what is read, and UTF-16 has zero bytes. */
 const XML = /<(?:\w{1,40}:)?(?:project|model|metadata|ivy-module)\b|<!|\0/
 const BEGINNINGS: readonly [path: RegExp, beginning: RegExp][] = [
@@ -19,7 +18,11 @@ const BEGINNINGS: readonly [path: RegExp, beginning: RegExp][] = [
 ]
 
 /** Throws `invalid`. */
-export async function refuseExcuse(path: string, body: AsyncIterable<Uint8Array>, unconfirmedType = ''): Promise<void> {
-  const [, beginning] = (TEXT.test(unconfirmedType) && BEGINNINGS.find(([kind]) => kind.test(path))) || []
+export async function refuseExcuse(
+  path: string,
+  body: AsyncIterable<Uint8Array>,
+  unconfirmedType?: string,
+): Promise<void> {
+  const [, beginning] = (isLabelledAsText(unconfirmedType) && BEGINNINGS.find(([kind]) => kind.test(path))) || []
   if (beginning) await checkBeginning(path, body, beginning, HEAD_BYTES)
 }

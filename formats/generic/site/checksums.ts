@@ -30,7 +30,7 @@ export function sumInOwnDocument(document: Uint8Array, name: string): PublishedS
 
 /** `isOwn`: the document is about this file alone, so its only line counts under any name. */
 export function sumInText(text: string, name: string, isOwn: boolean): PublishedSum | undefined {
-  const lines = text.split('\n').flatMap((line) => line.trim() || [])
+  const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || [])
   const found = lines.map(parseLine).find(({ named }) => named === name || (isOwn && lines.length === 1))
   return sumOf(found?.hex)
 }
@@ -45,7 +45,7 @@ export async function sumInList(
   let [bytes, rest, isList] = [0, '', false]
   for await (const chunk of list) {
     decoder ??= decoderFor(chunk)
-    const text = rest + decoder.decode(chunk, { stream: true })
+    const text = rest + decoder.decode(chunk, { stream: true }).replaceAll('\r', '\n')
     if (bytes === 0 && /^\s*</.test(text)) return undefined
     const end = text.lastIndexOf('\n') + 1
     const lines = text.slice(0, end)

@@ -24,6 +24,7 @@ export const routes: RouteFacts = {
     'GET /packages.json': { need: 'list', empty: 'it has only addresses' },
     'GET /list.json': { need: 'list' },
     'GET /search.json': { need: 'list' },
+    'GET /providers.json': { need: 'list', empty: 'only upstreams name providers' },
     'POST /security-advisories': { need: 'list' },
     'POST /malware': { need: 'list' },
     'PUT /': { open: 'the handler asks when the archive has named the package', takesSample: true },

@@ -95,6 +95,7 @@ describe('the mirror of a download site', () => {
     ['gradle', 'distributions/gradle-9.0-bin.zip', 'distributions/gradle-9.0-bin.zip.sha256', sha256],
     ['maven', 'org/apache/maven/apache-maven/3.9.9/m.zip', 'org/apache/maven/apache-maven/3.9.9/m.zip.sha512', sha512],
     ['jsr', '@acme/moss/1.0.0/src/mod.ts', '@acme/moss/1.0.0_meta.json', jsrManifest],
+    ['', '1.0/tool.zip', '1.0/SHA256SUMS', (one) => `${sha256('')}  a\r${sha256(one)}  tool.zip\r`],
     ['', '1.0/tool.zip', '1.0/checksums.txt', (one) => `SHA256 (tool.zip) = ${sha256(one).toUpperCase()}\n`],
   ]
   for (const [preset, path, document, text] of published)
