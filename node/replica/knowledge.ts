@@ -152,6 +152,16 @@ export class Knowledge {
     return Math.max(signedMs - aheadMs, this.#clock.wallMs())
   }
 
+  /**
+   * The time that has surely come, for waits that must not end early. A step of the wall clock may be a sleep or a mistake, so it does not
+   * count. The time for which the node was off does, if it is known.
+   */
+  get earliestNowMs(): number {
+    if (!this.#known) return this.#clock.wallMs()
+    const { signedMs, aheadMs, ageMs, steadyMs } = this.#known
+    return signedMs - aheadMs + (ageMs < FOREVER_MS ? ageMs : 0) + (this.#clock.steadyMs() - steadyMs)
+  }
+
   /** ISO 8601, or 'ever'. */
   get asOf(): string {
     return this.#known ? new Date(this.#known.signedMs - this.#known.aheadMs).toISOString() : 'ever'

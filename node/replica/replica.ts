@@ -178,6 +178,11 @@ export class Replica {
     return this.#trust.knowledge.nowMs
   }
 
+  /** Like `nowMs`, but a step of the wall clock does not count. */
+  get earliestNowMs(): number {
+    return this.#trust.knowledge.earliestNowMs
+  }
+
   /** Time since the last news of the primary, from any source. Unlimited while changes that this node knows of are not applied. */
   get ageMs(): number {
     return this.#trust.knowledge.ageMs(this.head)

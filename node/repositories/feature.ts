@@ -77,6 +77,7 @@ function nodeRegistry(parts: RepositoriesNeeds): Registry {
     access: parts.gate,
     accounts: () => accounts,
     urlKeys: urlKeysOf(parts),
+    nowMs: () => replica.earliestNowMs,
     formats,
     ...openRepositories({
       replica,

@@ -58,6 +58,18 @@ describe('how old knowledge is', () => {
     assert.equal(knowledge.asOf, '2026-01-01T00:00:00.000Z')
   })
 
+  it('the earliest possible time ignores steps of the wall clock, and counts a known time off', async () => {
+    pass(MINUTE)
+    now.wallMs += DAY
+    assert.equal(knowledge.earliestNowMs, START + MINUTE)
+    now.wallMs -= DAY
+    await restart(DAY)
+    assert.equal(knowledge.earliestNowMs, START + MINUTE + DAY)
+    await restart(0, -DAY)
+    pass(MINUTE)
+    assert.equal(knowledge.earliestNowMs, START + MINUTE)
+  })
+
   it('the age of knowledge grows while the wall clock goes back', () => {
     pass(MINUTE)
     now.wallMs -= DAY
