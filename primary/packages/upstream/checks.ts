@@ -1,5 +1,5 @@
 /** The doctor's checks of upstreams, and of the proxy on the way to them. */
-import { once } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
 import { connect } from 'node:net'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { type Diagnosis, failure, ok, orOk, reasonOf, warning } from '../../../protocol/process/doctor/examine.js'
@@ -28,6 +28,7 @@ const CONNECT_MS = 5_000
 export async function checkUpstreams({ storage, upstreams }: UpstreamParts, asks: boolean): Promise<Diagnosis[]> {
   const remote = storage.state.repositories().filter(({ type, snapshot }) => type === 'remote' && !snapshot)
   const [queue, late] = [new ParallelQueue(AT_ONCE), deadline(PROBES_MS)]
+  setMaxListeners(0, late)
   const problems = remote.map(async (record) => {
     const reason = asks ? await queue.run(() => probe(record, upstreams, late)) : lastFailure(record, upstreams)
     if (reason === undefined) return []

@@ -115,6 +115,11 @@ export class UpstreamClient {
     while (redirects.length <= MAX_REDIRECTS) {
       const url = redirects.at(-1) ?? address
       const reply = await this.#withRetries(url, address, options)
+      const { 'if-modified-since': since, ...headers } = options.headers ?? {}
+      if (since !== undefined && isUnfounded(reply, since)) {
+        reply.cancel()
+        return this.get(address, { ...options, headers })
+      }
       if (!REDIRECTS.has(reply.status) || options.method === 'PUT') return { ...reply, redirects }
       reply.cancel()
       if (options.body && !options.repeatsPost && !REDIRECTS_OF_POST.has(reply.status))
@@ -303,16 +308,14 @@ export class UpstreamClient {
     const blamed = kind.includes('HeadersTimeout') ? this.#circuit(host, options) : host.budget
     blamed.failed()
     host.hasLastFailed = true
-    host.notes.failed(hung ? 'It does not answer' : 'It cannot be reached', error)
-    return new RegistryError(
-      'unavailable',
-      `The upstream ${url.host} ${hung ? 'does not answer' : 'cannot be reached'}`,
-      {
-        cause: error,
-        retryAfter: 5,
-        code: hung ? 'upstream_hangs' : 'upstream_passing',
-      },
-    )
+    const refusal = proxyStatusOf(error)
+    const fault = hung ? 'does not answer' : `cannot be reached${refusal ? `: the proxy answers ${refusal}` : ''}`
+    host.notes.failed(`It ${fault}`, error)
+    return new RegistryError('unavailable', `The upstream ${url.host} ${fault}`, {
+      cause: error,
+      retryAfter: 5,
+      code: hung ? 'upstream_hangs' : 'upstream_passing',
+    })
   }
 
   #host({ origin }: URL): KnownHost {
@@ -345,6 +348,20 @@ function redirected(from: URL, location: string | undefined): URL {
   if (from.protocol === 'https:' && to.protocol === 'http:')
     throw new RegistryError('upstream', `The upstream ${from.host} redirects from https to http`)
   return to
+}
+
+/**
+ * Many servers answer 304 for every file that is not newer than the date in the request. That proves nothing once the server's clock or
+ * the file's date has gone back before it, as when a wrong clock is set or a release is rolled back.
+ */
+function isUnfounded({ status, headers }: UpstreamReply, since: string): boolean {
+  const isEarlier = (name: string) => Date.parse(headers.get(name) ?? '') < Date.parse(since)
+  return status === 304 && (isEarlier('date') || isEarlier('last-modified'))
+}
+
+/** The HTTP library tells the status with which a proxy has refused a request only in its message. */
+function proxyStatusOf(error: unknown): string | undefined {
+  return error instanceof Error ? /^Proxy [A-Za-z ]{1,40}\((\d{3})\)/.exec(error.message)?.[1] : undefined
 }
 
 function ownHeaders({ authorization, own }: UpstreamGetOptions): Record<string, string> {

@@ -64,6 +64,17 @@ describe('proxy for upstreams', () => {
     assert.deepEqual(proxy.asked, [`CONNECT 127.0.0.1:${port}`])
   })
 
+  for (const code of [403, 407])
+    it(`the error says that the proxy has refused a tunnel with ${code}`, async (t) => {
+      const refusing = createServer().on('connect', (_, socket) => socket.end(`HTTP/1.1 ${code} No\r\n\r\n`))
+      await new Promise<void>((resolve) => refusing.listen(0, '127.0.0.1', resolve))
+      t.after(() => void refusing.close())
+      const through = client({ proxy: `http://127.0.0.1:${(refusing.address() as AddressInfo).port}` })
+      await assert.rejects(through.get(new URL('https://upstream.example/')), {
+        message: `The upstream upstream.example cannot be reached: the proxy answers ${code}`,
+      })
+    })
+
   it('the proxy gets its credentials, and no error shows them', async () => {
     const { host } = new URL(proxy.url)
     const through = client({ proxy: `http://ann:p%40ss-canary@${host}` })
