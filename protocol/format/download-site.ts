@@ -30,6 +30,8 @@ export interface DownloadSite {
   inspect(file: ArrivedSiteFile, upstream: SiteReader): Promise<string>
   readonly probe: UpstreamProbe | undefined
   readonly presetName: string | undefined
+  /** Whether the repository has a preset, patterns or hosts. Otherwise every file is fixed, and has no original path. */
+  readonly isDescribed: boolean
   /** Where paths begin with a host: the folders at the upstreams that they lead to. Otherwise there are none. */
   readonly addresses: readonly string[]
 }

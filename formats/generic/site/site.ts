@@ -52,7 +52,6 @@ export class Site implements DownloadSite {
   readonly presetName: string | undefined
   readonly probe: DownloadSite['probe']
   readonly addresses: readonly string[]
-  /** Whether the repository has a preset or patterns. */
   readonly isDescribed: boolean
   readonly #folders: readonly MirroredFolder[]
   readonly #isByHost: boolean

@@ -1,12 +1,14 @@
 /**
  * Some formats store one file of a package under two paths, as Helm does for its two kinds of clients. A deny on either path covers both.
- * Only a principal who is denied a part of that very package pays for the search.
+ * Only a principal who is denied a part of that very package pays for the search. Likewise, a deny on the file of a download site covers the
+ * paths that the site redirects to it.
  */
 
 import type { RecordedFile } from '../../contract/records/files.js'
 import type { FileRecord } from '../../contract/records/packages.js'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { siteOf } from '../../format/download-site.js'
 import type { Format } from '../../format/format.js'
 import type { Repository } from '../../format/repository.js'
 import { pace } from '../../runtime/reading/pace.js'
@@ -23,9 +25,28 @@ export interface CopyParts {
 type FileHolder = Pick<Repository, 'record' | 'virtual'>
 type CopiedFile = RecordedFile & Pick<FileRecord, 'package'>
 
-/** The folder with all copies of a file. */
-export function folderOfCopies({ grammar, parts }: Format, file: CopiedFile): string {
-  return folderOfPackage(grammar, parts?.packageOf(file.package) ?? file.package)
+export function mayHaveCopies({ areCopies, upstream }: Format): boolean {
+  return areCopies !== undefined || upstream?.site !== undefined
+}
+
+/** The path that covers a file of the holder and all its copies. */
+export function pathOfCopies(format: Format, holder: RepositoryRecord, file: CopiedFile): string {
+  if (siteOf(holder, format.upstream)?.isDescribed) return ''
+  const name = format.parts?.packageOf(file.package) ?? file.package
+  return format.areCopies ? folderOfPackage(format.grammar, name) : file.path
+}
+
+/** Whether a file that is arriving may turn out to be a denied one, so that the principal must wait for its record. */
+export function mayBeDeniedCopy(
+  gate: Gate,
+  format: Format,
+  principal: Principal,
+  { record, virtual }: FileHolder,
+): boolean {
+  if (!format.upstream?.site) return false
+  const records = [record, ...(virtual?.members.map((member) => member.record) ?? [])]
+  const hasOriginals = records.some((one) => siteOf(one, format.upstream)?.isDescribed)
+  return hasOriginals && records.some((one) => gate.deniedPaths(principal, 'read', one).length > 0)
 }
 
 /** The path of a copy of the file that the principal is denied; undefined: there is none. `through`: a further repository whose denies count. */
@@ -37,18 +58,22 @@ export async function deniedCopyOf(
   file: CopiedFile,
   through: RepositoryRecord = record,
 ): Promise<string | undefined> {
-  const { areCopies } = format
-  if (!areCopies) return undefined
+  if (!mayHaveCopies(format)) return undefined
   const name = format.parts?.packageOf(file.package) ?? file.package
   for (const holder of virtual?.members.map((member) => member.record) ?? [record]) {
     const denied = [...new Set([through, record, holder])].flatMap((one) => gate.deniedPaths(principal, 'read', one))
-    if (holder.type !== 'local' || !touches(denied, folderOfCopies(format, file))) continue
+    if (denied.length === 0 || !touches(denied, pathOfCopies(format, holder, file))) continue
+    const site = siteOf(holder, format.upstream)
+    if (!site && !(format.areCopies && holder.type === 'local')) continue
     // The records are read as they are, because the principal's own view may leave the denied ones out.
     for (const recorded of format.parts?.namesOf(name) ?? [name])
-      for await (const { files } of metadata.versions(holder.scope, recorded)) {
+      for await (const { files, meta } of metadata.versions(holder.scope, recorded)) {
         if (pace.isDue) await pace.rest()
-        const copy = files.find((one) => 'digest' in one && areCopies(one, file) && touches(denied, one.path))
-        if (copy) return copy.path
+        const copy = files
+          .filter((one) => 'digest' in one && (site ? one.digest === file.digest : format.areCopies?.(one, file)))
+          .flatMap((one) => (site ? (site.originalPath(meta) ?? []) : one.path))
+          .find((path) => touches(denied, path))
+        if (copy !== undefined) return copy
       }
   }
   return undefined

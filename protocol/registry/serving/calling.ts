@@ -22,7 +22,7 @@ import { RegistryError } from '../../runtime/errors.js'
 import type { Arrival } from '../../stores/arrival.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
-import { deniedCopyOf, folderOfCopies, withholdsBytes } from '../access/denied-copies.js'
+import { deniedCopyOf, mayBeDeniedCopy, mayHaveCopies, pathOfCopies, withholdsBytes } from '../access/denied-copies.js'
 import { folderOfPackage, type GuardParts, guardedTarget, touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { looseIn, mayBeLoose, maySeeLoose } from '../access/loose-parts.js'
@@ -324,14 +324,14 @@ export class RepositoryCall implements RouteCall {
   }
 
   async send(path: string, headers?: (file: FileRecord) => Record<string, string>): Promise<Reply | undefined> {
-    const { repository, request } = this
+    const { repository } = this
     this.#refuseDenied(path)
     const { number } = this.#parts.metadata.head
     const found = await repository.fileOrArrival(path)
     if (found === undefined) return undefined
-    const file = 'digest' in found ? found : await (needsEnd(found, request) ? found.whole() : found.begun())
+    const file = 'digest' in found ? found : await (this.#mustWaitFor(found) ? found.whole() : found.begun())
     if (file) {
-      if (this.#format.areCopies && (await this.#hasDeniedCopy(file))) return undefined
+      if (mayHaveCopies(this.#format) && (await this.#hasDeniedCopy(file))) return undefined
       const loose = mayBeLoose(this.#format, file) ? await looseIn(this.#format, repository, file) : undefined
       if (loose?.length) {
         // Neither a proxy nor this machine may repeat the reply for somebody else.
@@ -344,6 +344,13 @@ export class RepositoryCall implements RouteCall {
     }
     if ('digest' in found) return undefined
     return arrivingReply(this.#sending, path, found)
+  }
+
+  #mustWaitFor(arrival: Arrival): boolean {
+    return (
+      needsEnd(arrival, this.request) ||
+      mayBeDeniedCopy(this.#parts.access, this.#format, this.principal, this.repository)
+    )
   }
 
   #aged(reply: Reply, name: string, reference?: string): Reply {
@@ -374,7 +381,7 @@ export class RepositoryCall implements RouteCall {
     this.made = {
       reply,
       repeatable,
-      drawnFrom: this.#format.areCopies ? folderOfCopies(this.#format, file) : file.path,
+      drawnFrom: pathOfCopies(this.#format, holder.record, file),
     }
   }
 }

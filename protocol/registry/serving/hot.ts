@@ -11,6 +11,7 @@ import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { Turnover } from '../../runtime/turnover.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
+import { mayHaveCopies } from '../access/denied-copies.js'
 import { touches } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import type { LookAhead } from '../ahead/look-ahead.js'
@@ -119,7 +120,7 @@ export class HotReplies {
     if (touches(gate.deniedPaths(principal, 'read', record), hot.drawnFrom)) return undefined
     const seen = record.type === 'virtual' ? views.forRepeats(record, principal) : undefined
     // A member's deny may name another copy of the file.
-    const members = hot.format.areCopies && seen?.virtual?.members
+    const members = seen && mayHaveCopies(hot.format) ? seen.virtual?.members : undefined
     if (members?.some((one) => touches(gate.deniedPaths(principal, 'read', one.record), hot.drawnFrom)))
       return undefined
     const reply = hot.repeatable.again(request, seen, countFor(principal, request), scratch)

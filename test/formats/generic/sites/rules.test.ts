@@ -4,7 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { unneededStates } from '../../../../primary/packages/upstream/earlier-states.js'
 import { cutOff } from '../../../clients/nodes.js'
-import { SiteMirrors } from './mirrors.js'
+import { ADMIN_PASSWORD } from '../../../support/fleet.js'
+import { type SiteMirror, SiteMirrors } from './mirrors.js'
 import { NODE_PLATFORM, releaseNode } from './releases.js'
 import { daysAgo, sha256 } from './stand-in.js'
 
@@ -106,6 +107,36 @@ describe('download sites under rules', () => {
     })
     const { get } = await mirrors.mirror({ preset: 'forge' }, rules, site)
     assert.equal((await get(`${host}/${asset}`, { accept: 'application/octet-stream' })).status, 403)
+  })
+
+  it('a deny on a release holds for the path that redirects to it, also through a virtual repository and after others got it', async () => {
+    const { fleet } = mirrors
+    const settings = { moving_paths: 'latest/*' }
+    const mirror = await mirrors.mirror(settings, { metadata_ttl_seconds: 3600 })
+    const all = await mirrors.repository({ repo_type: 'virtual', members: [mirror.key] }, mirror.site)
+    await fleet.api('POST', '/api/v1/users', { username: 'ann', password: ADMIN_PASSWORD })
+    const deny = { user: 'ann', repository: mirror.key, actions: ['read'], effect: 'deny', path: 'v2/' }
+    await fleet.api('POST', '/api/v1/grants', deny)
+    await fleet.settled()
+    const ann = { authorization: `Basic ${btoa(`ann:${ADMIN_PASSWORD}`)}` }
+    const statusOf = async (repository: SiteMirror, name: string, headers = {}) => {
+      const reply = await repository.get(`latest/${name}`, headers)
+      await reply.arrayBuffer()
+      return reply.status
+    }
+    for (const [name, release] of Object.entries({ direct: 'v2', merged: 'v2', open: 'v1' })) {
+      mirror.site.put(`${release}/${name}`, randomBytes(3_000_000))
+      mirror.site.put(`latest/${name}`, '', { headers: { location: `../${release}/${name}` } })
+    }
+    for (const [repository, name, refusal] of [
+      [mirror, 'direct', 403],
+      [all, 'merged', 404],
+    ] as const) {
+      assert.equal(await statusOf(repository, name, ann), refusal)
+      for (let times = 0; times < 3; times++) assert.equal(await statusOf(repository, name), 200)
+      assert.equal(await statusOf(repository, name, ann), refusal)
+      assert.equal(await statusOf(repository, 'open', ann), 200)
+    }
   })
 
   it('a block of a path holds for each of its queries', async () => {
