@@ -42,7 +42,7 @@ export function distOf({ dist }: JsonObject): ComposerDist | undefined {
   if (!SINGLE_FILE_TYPES.includes(type)) return ARCHIVE_TYPES.includes(type) ? found : undefined
   const [path = ''] = stringIn(dist.url ?? dist.fileName).split(/[?#]/, 1)
   const fileName = path.slice(path.lastIndexOf('/') + 1)
-  return FILE_NAME.exec(fileName)?.[0] === fileName ? { ...found, fileName } : undefined
+  return FILE_NAME.test(fileName) ? { ...found, fileName } : undefined
 }
 
 /** Reads the advisories about one package. PHP writes a list with gaps as an object. undefined: the value is something else. */

@@ -23,7 +23,7 @@ export interface ComposerDist {
 export const ARCHIVE_TYPES = ['zip', 'tar', 'xz', 'rar', 'phar']
 export const SINGLE_FILE_TYPES = ['file', 'gzip']
 /** Composer does not decode the name, so it must need no encoding. */
-export const FILE_NAME = /\.?[\w@][\w.+@~=,()-]{0,199}/
+export const FILE_NAME = /^\.?[\w@][\w.+@~=,()-]{0,199}$/
 
 const NAME = /^[a-z0-9]+(?:[_.-][a-z0-9]+)*\/[a-z0-9]+(?:(?:[_.]|--?)[a-z0-9]+)*$/
 /** Upstreams have packages from before Composer checked names. */

@@ -31,7 +31,7 @@ import { type Documents, documentOf } from './documents.js'
 import { Download, type RequestAgain } from './download.js'
 import { forgeRefusal, isAtForge } from './forges.js'
 import { gunzippedBody, isGzippedInTransit } from './gzipped-body.js'
-import { convertedBody, locateFile, locatorOf, replyWith } from './located-files.js'
+import { convertedBody, locateFile, locatorOf } from './located-files.js'
 import { PartSources } from './part-sources.js'
 import type { ReplacedFiles } from './replaced-files.js'
 import {
@@ -41,6 +41,7 @@ import {
   GONE,
   lastModifiedOf,
   REFUSALS,
+  replyWith,
   requireFound,
   validators,
 } from './reply.js'
@@ -352,9 +353,9 @@ export class UpstreamFiles {
       if (!(error instanceof RegistryError && error.kind === 'too_large')) throw error
       throw invalidReply(reply.url, `a file of more than ${maxFileBytes} bytes`)
     })
-    const type = (await hasChecksum(expected)) ? undefined : reply.headers.get('content-type')
+    const unconfirmedType = async () => ((await hasChecksum(expected)) ? undefined : reply.headers.get('content-type'))
     await blamingUpstream(reply.url, async () =>
-      format.upstream?.checkFile?.(path, (await blobs.open(stored, repository.scope)).read(), type),
+      format.upstream?.checkFile?.(path, (await blobs.open(stored, repository.scope)).read(), await unconfirmedType()),
     )
     const held = wanted.held ?? (await metadata.file(repository.scope, path))
     const site = siteOf(repository, format.upstream)

@@ -5,7 +5,7 @@ import type { SiteReader } from '../../../protocol/format/download-site.js'
 import { isMutable } from '../../../protocol/format/moving-paths.js'
 import type { FileLocator, LocatedFile, OwningVersion } from '../../../protocol/format/upstream.js'
 import type { OriginFileRequest } from '../../../protocol/registry/kinds/origin.js'
-import { copiedChunks, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { copiedChunks } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -96,11 +96,4 @@ export async function* convertedBody(
   const isWanted = stored.digest === promised?.sha256
   const converted = isWanted ? undefined : await convert(bytes, held && (await blobs.open(held, scope)))
   yield* copiedChunks(converted ?? bytes.read())
-}
-
-/** Presents a draft, or a file that the format has made, as a reply of the upstream, so that it is stored like any other. */
-export function replyWith(content: string | Uint8Array, url: URL): UpstreamReply {
-  const bytes = typeof content === 'string' ? Buffer.from(content) : content
-  const headers = new Map([['content-length', String(bytes.length)]])
-  return { status: 200, url, headers, body: singleChunk(bytes), cancel: () => undefined }
 }

@@ -1,6 +1,7 @@
-/** Reads the status and headers of upstreams' replies, and builds conditional requests from them. */
+/** Reads the status and headers of upstreams' replies, builds conditional requests from them, and makes replies of bytes that are at hand. */
 
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
+import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { UpstreamGetOptions, UpstreamReply } from './client.js'
 import { invalidReply } from './document.js'
@@ -91,4 +92,11 @@ export async function blamingUpstream<T>(url: URL, parse: () => T | Promise<T>):
       throw invalidReply(url, 'something else than was asked for', error)
     throw error
   }
+}
+
+/** Presents a draft, or what a format has made, as a reply of the upstream, so that it is stored like any other. */
+export function replyWith(content: string | Uint8Array, url: URL): UpstreamReply {
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content
+  const headers = new Map([['content-length', String(bytes.length)]])
+  return { status: 200, url, headers, body: singleChunk(bytes), cancel: () => undefined }
 }

@@ -5,10 +5,9 @@
 import { LRUCache } from 'lru-cache'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { DocumentSource, LookupSource, SummarizeDocument } from '../../../protocol/format/upstream.js'
-import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import type { UpstreamReply } from './client.js'
 import { invalidReply, readDocument } from './document.js'
-import { conditionalHeaders, GONE, nextLinkIn, nextPageOf, requireFound, validators } from './reply.js'
+import { conditionalHeaders, GONE, nextLinkIn, nextPageOf, replyWith, requireFound, validators } from './reply.js'
 import type { UpstreamRequests } from './requests.js'
 
 export interface SideDocumentsParts {
@@ -86,7 +85,7 @@ export class SideDocuments {
   replyWithExcerpt({ scope }: RepositoryRecord, url: URL, excerpt: Uint8Array): UpstreamReply {
     const { reply } = this.#known.get(keyOf(scope, url, true)) ?? {}
     const headers = new Map([...(reply?.headers ?? [])].filter(([name]) => name === 'last-modified'))
-    return { status: 200, url: reply?.url ?? url, headers, body: singleChunk(excerpt), cancel: () => undefined }
+    return { ...replyWith(excerpt, reply?.url ?? url), headers }
   }
 
   /** Drops the remembered documents of a repository, because one of them may be what could not be understood. */

@@ -121,7 +121,7 @@ describe('a web page from an upstream', () => {
       }
     })
 
-  it('is not suspected in a Maven artifact of AsciiDoc, which has the ending of a signature', async () => {
+  it('a Maven artifact in AsciiDoc is served, although it ends in .asc like a signature', async () => {
     const path = 'org/left/app/1.0/app-1.0-guide.asc'
     upstream.answer(`/${path}`, bytes(Buffer.from('= Guide'), { 'content-type': 'text/plain' }))
     assert.equal(await (await get('maven', path)).text(), '= Guide')
