@@ -3,8 +3,11 @@ import { exactly, shell } from '../../protocol/format/client-guide.js'
 import {
   type ClientFile,
   type ClientRepository,
+  destinationsOf,
   only,
+  ownToken,
   type PackageClient,
+  type PublishDestination,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
@@ -16,7 +19,8 @@ const CONFIG: ClientFile = { ...inCargoHome('config'), name: '~/.cargo/config.to
 const CREDENTIALS = inCargoHome('credentials')
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { base, key, token, isLocal, package: asked = ANY_CRATE } = repository
+  const { base, key, isLocal, package: asked = ANY_CRATE } = repository
+  const token = ownToken(repository)
   const name = registryName(key)
   const table = `registries.${name}`
   const ofRegistry = (field: string, value: string, file = CONFIG): ValueSetting => ({
@@ -46,6 +50,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
           isCredential: true,
           inCi: true,
         },
+        ...destinationsOf(repository).flatMap((one) => (one.key === key ? [] : publishSettings(one))),
       ],
       install: shell(add),
       publish: shell(`cargo publish --registry ${name}`),
@@ -57,6 +62,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       connect: {
         programs: ['cargo'],
         keepsOtherSources: true,
+        publishes: 'as-it-reads',
         sources: async (ask) => (await import('./sources.js')).cargoSources(ask),
       },
     },
@@ -67,6 +73,16 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         command`cargo install ${exactly(asked, '@')} --index ${index}`,
       ),
     },
+  ]
+}
+
+/** Another repository to publish to becomes a registry of its own name. */
+function publishSettings({ key, base, token }: PublishDestination): ValueSetting[] {
+  const table = `registries.${registryName(key)}`
+  return [
+    { file: CONFIG, key: [table, 'index'], value: `sparse+${base}/` },
+    { file: CONFIG, key: [table, 'credential-provider'], value: PROVIDER },
+    { file: CREDENTIALS, key: [table, 'token'], value: token },
   ]
 }
 

@@ -1,12 +1,13 @@
 /**
  * The guide adds the repository to a project. `cairn run` and `cairn connect` leave projects alone, so they give Maven mirrors, and Gradle
- * gets an init script. Neither changes where a build publishes.
+ * gets an init script. A build goes on naming the repository to which it publishes.
  */
 import { linesOf, shell } from '../../protocol/format/client-guide.js'
 import {
   type ClientFile,
   type ClientRepository,
   type ClientSetting,
+  destinationsOf,
   only,
   type PackageClient,
 } from '../../protocol/format/package-client.js'
@@ -33,11 +34,12 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
 
 type WantedArtifact = Record<'group' | 'artifact' | 'version', string>
 
-function maven({ base, key, user, token, folder }: ClientRepository, wanted: WantedArtifact): PackageClient {
-  const server = (id: string): ClientSetting => ({
+function maven(repository: ClientRepository, wanted: WantedArtifact): PackageClient {
+  const { base, key, user, token, folder } = repository
+  const server = (id: string, password = token): ClientSetting => ({
     file: SETTINGS,
     key: ['settings', 'servers', `server id=${id}`],
-    value: { username: user, password: token },
+    value: { username: user, password },
     isCredential: true,
   })
   const mirror = (id: string, mirrorOf: string): ClientSetting => ({
@@ -52,6 +54,8 @@ function maven({ base, key, user, token, folder }: ClientRepository, wanted: Wan
       { ...server(key), only: ['guide', 'run'] },
       ...only('run', mirror(key, '*'), { variable: 'MAVEN_ARGS', value: `-s ${folder}/${RUN_SETTINGS}` }),
       ...only('connect', ...Object.entries(MIRRORS).flatMap(([id, of]) => [mirror(id, of), server(id)])),
+      // Maven finds the server by the id that the project gives to the repository, which is its key in the guide.
+      ...destinationsOf(repository).map((one) => server(one.key, one.token)),
     ],
     install: linesOf(
       'pom.xml, under <dependencies>',
@@ -64,7 +68,11 @@ function maven({ base, key, user, token, folder }: ClientRepository, wanted: Wan
     publish: shell(`mvn deploy -DaltDeploymentRepository=${key}::default::${base}`),
     // biome-ignore lint/suspicious/noTemplateCurlyInString: Maven fills it in.
     ciToken: '${env.CAIRN_TOKEN}',
-    connect: { programs: ['mvn'], sources: async (ask) => (await import('./sources.js')).mavenSources(ask) },
+    connect: {
+      programs: ['mvn'],
+      publishes: 'separately',
+      sources: async (ask) => (await import('./sources.js')).mavenSources(ask),
+    },
   }
 }
 
@@ -87,7 +95,11 @@ function gradle(repository: ClientRepository, { group, artifact, version }: Want
     publish: linesOf(`${build}, for gradle publish`, 'publishing { repositories {', source(true), '} }'),
     // biome-ignore lint/suspicious/noTemplateCurlyInString: Kotlin fills it in.
     ciToken: '${System.getenv("CAIRN_TOKEN")}',
-    connect: { programs: ['gradle'], sources: async (ask) => (await import('./sources.js')).gradleSources(ask) },
+    connect: {
+      programs: ['gradle'],
+      publishes: 'separately',
+      sources: async (ask) => (await import('./sources.js')).gradleSources(ask),
+    },
   }
 }
 

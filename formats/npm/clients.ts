@@ -6,7 +6,9 @@ import {
   type ClientRepository,
   type ClientSetting,
   type ConnectSupport,
+  destinationsOf,
   only,
+  ownToken,
   type PackageClient,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
@@ -19,16 +21,22 @@ const YARNRC: ClientFile = { syntax: 'words', places: ['~/.yarnrc'] }
 const YARNRC_YML: ClientFile = { syntax: 'yaml', places: ['~/.yarnrc.yml'] }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { base, hostname, token, isHttp, isPublic, sendsToken, package: asked = ANY_PACKAGE } = repository
+  const { base, hostname, isHttp, isPublic, sendsToken, package: asked = ANY_PACKAGE } = repository
+  const token = ownToken(repository)
+  const destinations = destinationsOf(repository)
+  const apart = destinations.filter((one) => one.base !== base)
+  /** The repository to publish to, if the one that is read takes none of the user's publishes. */
+  const [detour] = apart.length === destinations.length ? apart : []
   const spec = exactly(asked, '@')
   const url = `${base}/`
   const option = command` --registry=${base}/`
-  const ofUrl = url.replace(/^https?:/, '')
   const registry = npmSetting('registry', url)
-  const logIn: ValueSetting = { ...npmSetting(`${ofUrl}:_authToken`, token), isCredential: true }
+  const logIn = [{ base, token }, ...apart].map(
+    (one): ValueSetting => ({ ...npmSetting(keyAt(one.base, '_authToken'), one.token), isCredential: true }),
+  )
   // Without it npm follows the addresses in a lock file that was made with another registry or node.
-  const npm = [registry, logIn, { variable: 'npm_config_replace_registry_host', value: 'always' }]
-  const alwaysAuth = `${ofUrl}:always-auth`
+  const npm = [registry, ...logIn, { variable: 'npm_config_replace_registry_host', value: 'always' }]
+  const alwaysAuth = keyAt(base, 'always-auth')
   // pnpm and Yarn 4 refuse versions that are less than a day old, except for packages that are listed in a setting.
   const recent = command`--json ${JSON.stringify([asked.name])}`
 
@@ -41,12 +49,15 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     { ...yarnSetting('npmAuthToken', token), isCredential: true },
     // Without it Yarn 4 sends the token only when it publishes.
     sendsToken && { ...yarnSetting('npmAlwaysAuth', true), isCredential: true },
-    {
-      file: YARNRC_YML,
-      key: ['npmRegistries', base],
-      value: { npmAlwaysAuth: true, npmAuthToken: token },
-      isCredential: true,
-    },
+    ...[{ base, token }, ...apart].map(
+      (one): ValueSetting => ({
+        file: YARNRC_YML,
+        key: ['npmRegistries', one.base],
+        value: { npmAlwaysAuth: true, npmAuthToken: one.token },
+        isCredential: true,
+      }),
+    ),
+    detour !== undefined && { file: YARNRC_YML, key: 'npmPublishRegistry', value: detour.base },
   ]
   const yarnOnce = `${isHttp ? command`${whitelist.variable}=${hostname} ` : ''}${command`${server.variable}=${base}`}`
 
@@ -58,14 +69,20 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     ciToken: '${CAIRN_TOKEN}',
   })
   const sources: ConnectSupport['sources'] = async (ask) => (await import('./sources.js')).npmSources(ask)
+  const connect = (program: string): ConnectSupport => ({
+    programs: [program],
+    publishes: 'as-it-reads',
+    ...(detour && { note: `Publish with --registry=${detour.base}/, or name that registry in publishConfig.` }),
+    sources,
+  })
   return [
-    { name: 'npm', settings: npm, ...adding('npm', 'install'), connect: { programs: ['npm'], sources } },
+    { name: 'npm', settings: npm, ...adding('npm', 'install'), connect: connect('npm') },
     {
       name: 'pnpm',
       settings: [...npm, { command: `pnpm config set minimumReleaseAgeExclude ${recent}` }],
       ...adding('pnpm'),
       installOnce: shell(`${command`pnpm add ${spec}`}${option} --config.minimumReleaseAge=0`),
-      connect: { programs: ['pnpm'], sources },
+      connect: connect('pnpm'),
     },
     {
       name: 'Yarn 4',
@@ -78,7 +95,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       name: 'Yarn 1',
       settings: [
         { ...registry, command: `yarn config set registry ${url}` },
-        logIn,
+        ...logIn,
         // Without it Yarn 1 sends the token only for packages with a scope.
         !isPublic && {
           file: NPMRC,
@@ -93,18 +110,23 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         ...only('connect', ...yarn),
       ],
       ...adding('yarn'),
-      connect: { programs: ['yarn'], sources: async (ask) => (await import('./sources.js')).yarnSources(ask) },
+      connect: { ...connect('yarn'), sources: async (ask) => (await import('./sources.js')).yarnSources(ask) },
     },
     {
       name: 'Bun',
       settings: npm,
       ...adding('bun'),
       connect: {
-        programs: ['bun'],
+        ...connect('bun'),
         sources: () => Promise.reject(new RegistryError('unsupported', 'Bun has no command that shows its registry')),
       },
     },
   ]
+}
+
+/** The name of a setting that counts for a URL and for all below it. */
+function keyAt(url: string, name: string): string {
+  return `${url.replace(/^https?:/, '')}/:${name}`
 }
 
 function npmSetting(key: string, value: string): ValueSetting {

@@ -3,7 +3,14 @@
 import { z } from 'zod'
 import { linesOf, shell } from '../../protocol/format/client-guide.js'
 import type { UserMachine } from '../../protocol/format/client-setup.js'
-import type { ClientFile, ClientRepository, PackageClient, ValueSetting } from '../../protocol/format/package-client.js'
+import {
+  type ClientFile,
+  type ClientRepository,
+  type ClientSetting,
+  destinationsOf,
+  type PackageClient,
+  type ValueSetting,
+} from '../../protocol/format/package-client.js'
 import { pathOf } from '../../protocol/format/settings-place.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { command } from '../../protocol/runtime/shell-command.js'
@@ -24,7 +31,7 @@ const helpersSchema = z.object({
 })
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { key, host, user, token, isHttp, sendsToken, package: asked = ANY_IMAGE } = repository
+  const { key, host, user, token, publishing, isHttp, sendsToken, package: asked = ANY_IMAGE } = repository
   const images = `${host}/${key}`
   const reference = asked.version
   const image = `${images}/${asked.name}${reference.includes(':') ? '@' : ':'}${reference}`
@@ -34,10 +41,14 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const insecure = isHttp ? ' --insecure' : ''
   const skopeo = (side: string) => (isHttp ? ` --${side}-tls-verify=false` : '')
   const credentials = `-u ${user} -p ${token}`
+  const entry = (file: ClientFile, place: string, secret: string): ValueSetting => ({
+    file,
+    key: ['auths', place],
+    value: { auth: Buffer.from(`${user}:${secret}`).toString('base64') },
+    isCredential: true,
+  })
   // buildah takes what follows an argument for another one, so options stand first.
-  const logIn = (program: string, option: string, authFile?: ClientFile): ValueSetting => ({
-    ...(authFile && { file: authFile, key: ['auths', host] }),
-    value: { auth: Buffer.from(`${user}:${token}`).toString('base64') },
+  const logIn = (program: string, option: string): ClientSetting => ({
     command: `${program} login${option} ${credentials} ${host}`,
     isCredential: true,
   })
@@ -54,11 +65,13 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       settings: [
         // No variable gives an engine a registry, so the build puts this prefix before its names.
         { variable: 'CAIRN_IMAGES', value: images },
-        { ...logIn('docker', '', DOCKER_CONFIG), command: `docker login ${host} ${credentials}` },
+        // Docker has one log-in for each host.
+        { ...entry(DOCKER_CONFIG, host, publishing?.token ?? token), command: `docker login ${host} ${credentials}` },
       ],
       connect: {
         programs: ['docker'],
         keepsOtherSources: true,
+        publishes: 'as-it-reads',
         note,
         refusal: (machine) => (sendsToken ? helperRefusal(host, machine) : note),
         sources: async (ask) => (await import('./sources.js')).dockerSources(ask),
@@ -74,10 +87,13 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       ...engine('podman', unverified),
       settings: [
         { file: PODMAN_REGISTRIES, value: podmanRegistries(repository) },
-        logIn('podman', unverified, PODMAN_AUTH),
+        logIn('podman', unverified),
+        entry(PODMAN_AUTH, host, token),
+        ...destinationsOf(repository).map((one) => entry(PODMAN_AUTH, `${host}/${one.key}`, one.token)),
       ],
       connect: {
         programs: ['podman', 'buildah', 'skopeo'],
+        publishes: 'as-it-reads',
         keepsOtherSources: true,
         sources: async (ask) => (await import('./sources.js')).podmanSources(ask),
       },

@@ -5,8 +5,10 @@ import {
   type ClientFile,
   type ClientRepository,
   type ClientSetting,
+  destinationsOf,
   only,
   type PackageClient,
+  type PublishDestination,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
@@ -17,6 +19,7 @@ const PIP_CONF: ClientFile = {
   syntax: 'python-ini',
   places: [{ path: '$PIP_CONFIG_FILE', ifExists: true }, ownPipConf],
 }
+const PYPIRC: ClientFile = { syntax: 'python-ini', places: ['~/.pypirc'] }
 const UV_TOML: ClientFile = { syntax: 'toml', places: ['$UV_CONFIG_FILE', '$XDG_CONFIG_HOME/uv/uv.toml'] }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
@@ -28,6 +31,8 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const needsTrust = isHttp && !/^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
   const pipIndex = (section: string): ValueSetting => ({ file: PIP_CONF, key: [section, 'index-url'], value: index })
   const logIn = (line: string): ClientSetting => ({ command: line, isCredential: true })
+  const destinations = destinationsOf(repository)
+  const [first] = destinations
   const spec = command`${exactly(asked, '==')}`
   return [
     {
@@ -44,10 +49,16 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         },
         // The section of a command overrides the global one.
         ...['install', 'download', 'wheel'].map((name): ValueSetting => ({ ...pipIndex(name), ifPresent: true })),
+        ...twineSettings(destinations),
       ],
       install: shell(`pip install --index-url ${index}${needsTrust ? ` --trusted-host ${host}` : ''} ${spec}`),
       publish: shell(`twine upload --repository-url ${legacy} -u ${USER} -p ${token} dist/*`),
-      connect: { programs: ['pip', 'pip3'], sources: async (ask) => (await import('./sources.js')).pipSources(ask) },
+      connect: {
+        programs: ['pip', 'pip3'],
+        publishes: 'separately',
+        ...(first && { note: `Publish with \`twine upload --repository ${first.key} dist/*\`.` }),
+        sources: async (ask) => (await import('./sources.js')).pipSources(ask),
+      },
     },
     {
       name: 'uv',
@@ -55,10 +66,15 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         { file: UV_TOML, key: ['index default=true', 'url'], value: index, variable: 'UV_DEFAULT_INDEX', inCi: true },
         // Under `cairn run`, uv would send this token to wherever a build publishes.
         ...only('guide', { variable: 'UV_PUBLISH_TOKEN', value: token, isCredential: true, inCi: true }),
+        ...uvPublishSettings(destinations, repository),
       ],
       install: shell(`uv pip install --default-index ${index} ${spec}`),
       publish: shell(`uv publish --publish-url ${legacy} --token ${token}`),
-      connect: { programs: ['uv'], sources: async (ask) => (await import('./sources.js')).uvSources(ask) },
+      connect: {
+        programs: ['uv'],
+        publishes: 'separately',
+        sources: async (ask) => (await import('./sources.js')).uvSources(ask),
+      },
     },
     {
       name: 'Poetry',
@@ -88,6 +104,37 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       publish: shell(`FLIT_INDEX_URL=${legacy} FLIT_USERNAME=${USER} FLIT_PASSWORD=${token} flit publish`),
     },
   ]
+}
+
+/** twine reads only the sections that `index-servers` lists. Without that entry it reads the first two, so those stay. */
+function twineSettings(destinations: readonly PublishDestination[]): ValueSetting[] {
+  if (destinations.length === 0) return []
+  const names = [...new Set(['pypi', 'testpypi', ...destinations.map(({ key }) => key)])]
+  return [
+    { file: PYPIRC, key: ['distutils', 'index-servers'], value: names },
+    ...destinations.flatMap(({ key, base, token }) =>
+      Object.entries({ repository: `${base}/legacy/`, username: USER, password: token }).map(([field, value]) => ({
+        file: PYPIRC,
+        key: [key, field],
+        value,
+      })),
+    ),
+  ]
+}
+
+/** `uv publish` goes to the first repository, and `--index KEY` chooses another. The token stands in the URL, so it goes nowhere else. */
+function uvPublishSettings(
+  destinations: readonly PublishDestination[],
+  { authorized }: ClientRepository,
+): ValueSetting[] {
+  return destinations.flatMap(({ key, base, token }, i) => {
+    const url = `${base}/legacy/`.replace('://', `://${USER}:${token}@`)
+    const index = { url: authorized(`${base}/simple/`, USER), 'publish-url': url, explicit: true }
+    return [
+      ...(i === 0 ? [{ file: UV_TOML, key: 'publish-url', value: url }] : []),
+      ...Object.entries(index).map(([field, value]) => ({ file: UV_TOML, key: [`index name="${key}"`, field], value })),
+    ]
+  })
 }
 
 /** A new file would hide the settings of the one that pip reads now. On macOS, pip uses the system's folder only if that exists. */

@@ -12,6 +12,12 @@ export interface ClientSetup {
   keepsOtherSources?: true
   /** The client downloads from a site of this kind. It is set up wherever there is a mirror of one, also before it is installed. */
   preset?: string
+  /**
+   * How the client gets the right to publish. `as-it-reads`: it sends the credential with which it reads, so it can also publish after a
+   * connection without `publishing` whose token may write. `separately`: it publishes only with `publishing`. Default: connecting does
+   * not set it up for publishing.
+   */
+  publishes?: 'as-it-reads' | 'separately'
   /** Throws a `RegistryError` that says why the client cannot be set up. */
   files(target: SetupTarget, machine: UserMachine): SettingsFile[]
   /** The sources that the client uses in the working directory. Throws a `RegistryError` that says why this is unknown. */
@@ -25,7 +31,9 @@ export interface SetupTarget {
   key: string
   isLocal: boolean
   isPublic: boolean
+  /** The token for reading. It may go to `site` and to all `otherSites`. */
   token: string | undefined
+  publishing?: ClientPublishing | undefined
   /** The URL of the chosen node. */
   site: string
   /** Other URLs of this registry, which projects may name. */
@@ -33,6 +41,17 @@ export interface SetupTarget {
   /** The registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
   mirroredSite?: MirroredSite | undefined
+}
+
+/** The user has asked to publish to repositories of the client's format. */
+export interface ClientPublishing {
+  /** It reads all that the other token reads, and writes to these repositories. It goes to `site` only. */
+  token: string
+  /**
+   * Local repositories, or virtual ones that take publishes. They include the repository that the client reads if that hands its publishes
+   * to one of the others, because npm publishes where it reads.
+   */
+  keys: readonly string[]
 }
 
 export interface UserMachine {

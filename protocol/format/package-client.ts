@@ -10,7 +10,7 @@
  * A use leaves out a setting that has no way for it.
  */
 import type { ClientGuide, InstalledPackage, MirroredSite } from './client-guide.js'
-import type { ClientSetup, SyntaxName, UserMachine } from './client-setup.js'
+import type { ClientPublishing, ClientSetup, SyntaxName, UserMachine } from './client-setup.js'
 
 export interface PackageClient extends Omit<ClientGuide, 'client' | 'configure' | 'logIn'> {
   name: string
@@ -116,13 +116,31 @@ export interface ClientRepository {
   package?: InstalledPackage
   /** The URL of the primary or node. */
   site: string
-  /** For `cairn connect`: other URLs of this registry, which projects may name. */
+  /** For `cairn connect`: `token` can only read, and this one publishes. */
+  publishing?: ClientPublishing | undefined
+  /** For `cairn connect`: other URLs of this registry, which projects may name. They may get `token`. */
   otherSites: readonly string[]
   /** For `cairn connect`: the registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
   mirroredSite?: MirroredSite | undefined
   /** For `cairn run`: the folder of the temporary files. For `cairn connect`: the user's home. */
   folder: string
+}
+
+/** A repository to which the user has asked to publish, with its URL and the token for that. */
+export interface PublishDestination {
+  key: string
+  base: string
+  token: string
+}
+
+export function destinationsOf({ site, publishing }: ClientRepository): PublishDestination[] {
+  return publishing?.keys.map((key) => ({ key, base: `${site}/repository/${key}`, token: publishing.token })) ?? []
+}
+
+/** The token for the URL of the repository itself, for a client that cannot have two for one URL. */
+export function ownToken({ key, token, publishing }: ClientRepository): string {
+  return publishing?.keys.includes(key) ? publishing.token : token
 }
 
 /** Restricts settings to one use. */

@@ -91,7 +91,7 @@ function sectionsOf(text: string, dialect: LineDialect): LineSection[] {
 function isNamed({ header, entries }: LineSection, selector: string): boolean {
   const [name, field] = selector.split(' ')
   if (bare(header?.text.split(']')[0]).replace(/^\[+/, '') !== name) return false
-  return field === undefined || entries.some(({ text }) => bare(text) === field)
+  return field === undefined || entries.some(({ text }) => bare(text) === bare(field))
 }
 
 function endOf(section: LineSection | undefined): number {
