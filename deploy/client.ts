@@ -8,7 +8,9 @@
 import type { PrimaryHealth } from '../primary/main.js'
 import { deadline } from '../protocol/runtime/deadline.js'
 import { type ErrorKind, RegistryError } from '../protocol/runtime/errors.js'
+import { ProxyError } from '../protocol/runtime/outbound/proxy.js'
 import { jsonIn } from '../protocol/runtime/reading/json-in.js'
+import { connections } from './connections.js'
 import { record } from './json-record.js'
 import { methodOf, restPath } from './rest-path.js'
 import type {
@@ -28,7 +30,7 @@ export interface ClientOptions {
   url: string
   token: string | undefined
   signal?: AbortSignal
-  /** Default: `fetch`. */
+  /** Default: the connections of this process, with its proxy. */
   send?: (url: string, init: RequestInit) => Promise<Response>
 }
 
@@ -180,12 +182,13 @@ export class Client {
 
   async #fetch(path: string, init: RequestInit): Promise<Response> {
     try {
-      return await (this.#send ?? fetch)(`${this.url}${path}`, init)
+      return await (this.#send?.(this.url + path, init) ?? connections.send(this.url + path, init))
     } catch (cause) {
       this.#signal?.throwIfAborted()
+      const proxyError = [cause, cause instanceof Error && cause.cause].find((error) => error instanceof ProxyError)
       const reason = reasonOf(cause)
-      const hint = hintFor(reason, this.url)
-      throw new RegistryError('unavailable', `There is no reply from ${this.url} (${reason})${hint}`, { cause })
+      const why = proxyError ? `. ${proxyError.message}` : ` (${reason})${hintFor(reason, this.url)}`
+      throw new RegistryError('unavailable', `There is no reply from ${this.url}${why}`, { cause })
     }
   }
 }
@@ -234,7 +237,7 @@ async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise
   const text = await readText(reply, MAX_ERROR_BYTES).catch(() => '')
   const document = record(jsonIn(text))
   const said = [document.detail, document.error, document.title].find((text) => typeof text === 'string' && text !== '')
-  const answer = typeof said === 'string' ? printable(said) : `${url} answered ${reply.status}`
+  const answer = typeof said === 'string' ? printable(said) : await foreignAnswer(reply.status, url)
   const sentence = reply.status === 401 && mayLogIn ? `${answer}. \`cairn login --url ${url}\` stores some` : answer
   const kind = KINDS[reply.status] ?? (reply.status >= 500 ? 'upstream' : 'invalid')
   // What the command line gave is as wrong if only the server notices it. The code 'usage' decides the exit code.
@@ -248,6 +251,12 @@ async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise
   })
 }
 
+/** A reply without Cairn's words may be the page of a proxy. One that inspects TLS shows its errors in this way. */
+async function foreignAnswer(status: number, url: string): Promise<string> {
+  const proxy = await connections.proxyTo(new URL(url)).catch(() => undefined)
+  return proxy ? `The proxy ${proxy.url.host} answered ${status} for ${url}` : `${url} answered ${status}`
+}
+
 /** Shortens a server's text and replaces its control characters, so that it can be shown in a terminal. */
 export function printable(text: string): string {
   return text.slice(0, MAX_MESSAGE_CHARACTERS).replace(/[\p{Cc}\p{Cf}]+/gu, ' ')
@@ -257,7 +266,7 @@ function hintFor(reason: string, url: string): string {
   if (reason.includes('CERT_HAS_EXPIRED')) return ': its certificate has expired'
   if (reason.includes('ALTNAME')) return ': its certificate does not have this name'
   if (/CERT|ISSUER|LEAF_SIGNATURE/.test(reason))
-    return ": its certificate is not trusted here; NODE_EXTRA_CA_CERTS=FILE names the authority's own"
+    return `: its certificate is not trusted here. Add its authority, or that of a proxy that inspects TLS, to the system's certificates, or name it in NODE_EXTRA_CA_CERTS=FILE`
   const other = url.startsWith('https:') ? url.replace('https:', 'http:') : url.replace('http:', 'https:')
   if (reason.startsWith('UND_ERR_SOCKET')) return `; if the registry has not just stopped, try ${other}`
   return /^(ERR_SSL_|EPROTO)/.test(reason) ? `; try ${other}` : ''

@@ -1,6 +1,6 @@
 /** Sends reads to a registry over a fixed number of connections, for a limited time, and sums up the replies. It only sends GET. */
 import { createHistogram } from 'node:perf_hooks'
-import { Pool } from 'undici'
+import { dispatcherTo, connections as ownConnections } from '../connections.js'
 import type { LoadAddress } from './addresses.js'
 
 export interface LoadTarget {
@@ -35,7 +35,9 @@ export async function sendLoad(
   next: () => LoadAddress | undefined,
   { connections, seconds }: { connections: number; seconds: number },
 ): Promise<LoadResult> {
-  const pool = new Pool(new URL(url).origin, { connections, maxResponseSize: LARGEST_REPLY_BYTES })
+  const registry = new URL(url)
+  const limits = { connections, maxResponseSize: LARGEST_REPLY_BYTES }
+  const pool = await dispatcherTo(registry, await ownConnections.proxyTo(registry), limits)
   const common = {
     'user-agent': 'cairn-bench',
     'accept-encoding': 'gzip',

@@ -6,7 +6,8 @@ import { type LookupAddress, lookup as resolve } from 'node:dns'
 import { isIP, type LookupFunction } from 'node:net'
 import { buildConnector } from 'undici'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { bareHost, type Guard } from './guard.js'
+import { bareHost } from '../../protocol/runtime/outbound/no-proxy.js'
+import type { Guard } from './guard.js'
 
 export type Resolve = (
   host: string,

@@ -7,9 +7,10 @@ import { isIP } from 'node:net'
 import { createSecureContext, rootCertificates } from 'node:tls'
 import { Agent, type Dispatcher, ProxyAgent } from 'undici'
 import { refuseUnsendable } from '../../protocol/http/outgoing.js'
+import { bareHost, proxyExceptions } from '../../protocol/runtime/outbound/no-proxy.js'
+import { parseProxy } from '../../protocol/runtime/outbound/proxy.js'
 import { forbidden, guardedConnect, type Resolve } from './connect.js'
-import { bareHost, type Guard } from './guard.js'
-import { proxyExceptions } from './no-proxy.js'
+import type { Guard } from './guard.js'
 import { poolThatFailsAtResets } from './resets.js'
 
 export interface EgressOptions {
@@ -71,8 +72,6 @@ export class Egress {
 
 /** Separates the credentials from the address, since errors may show the address. */
 function proxyOf(address: string): { uri: string; token?: string } {
-  const { origin, username, password } = new URL(address)
-  if (username === '') return { uri: origin }
-  const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
-  return { uri: origin, token: `Basic ${Buffer.from(credentials).toString('base64')}` }
+  const { url, authorization } = parseProxy(address)
+  return { uri: url.origin, ...(authorization !== undefined && { token: authorization }) }
 }

@@ -5,6 +5,7 @@
 import { isIP } from 'node:net'
 import { addressList, normalizeAddress } from '../../protocol/http/address.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { bareHost } from '../../protocol/runtime/outbound/no-proxy.js'
 
 export interface Guard {
   /** Whether a socket may be opened to this address, which belongs to this host name. */
@@ -57,14 +58,6 @@ export function guard(allow: readonly string[]): Guard {
 export function isInHouse({ names }: Guard, host: string): boolean {
   const address = normalizeAddress(bareHost(host))
   return address === undefined ? names(host) : !isPublic(address)
-}
-
-/** In lowercase, without the brackets of an IPv6 address and a dot at the end. */
-export function bareHost(host: string): string {
-  return host
-    .toLowerCase()
-    .replace(/^\[|\]$/g, '')
-    .replace(/\.$/, '')
 }
 
 function isPublic(address: string): boolean {

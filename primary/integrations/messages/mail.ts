@@ -9,8 +9,9 @@ import type { Transporter } from 'nodemailer'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { bareHost } from '../../../protocol/runtime/outbound/no-proxy.js'
 import { forbidden, guardedLookup } from '../../network/connect.js'
-import { bareHost, type Guard } from '../../network/guard.js'
+import type { Guard } from '../../network/guard.js'
 import { causeLines, inert, linkTo, type MessageFailure, NOTIFICATIONS_PAGE, type OutgoingMessage } from './message.js'
 
 export interface MailServer {

@@ -3,7 +3,8 @@
  * go only to the upstream itself, and over https to servers in its domain or on the operator's list (`CAIRN_UPSTREAM_ALLOW`).
  */
 import { isIP } from 'node:net'
-import { bareHost, type Guard } from '../../network/guard.js'
+import { bareHost } from '../../../protocol/runtime/outbound/no-proxy.js'
+import type { Guard } from '../../network/guard.js'
 
 export function mayHaveCredentials(upstream: URL, server: URL, guard: Pick<Guard, 'names'>): boolean {
   if (server.origin === upstream.origin) return true

@@ -22,8 +22,9 @@ import type { Tracing } from '../../../protocol/process/observe/tracing.js'
 import type { BucketCredentials } from '../../../protocol/process/settings.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { bareHost } from '../../../protocol/runtime/outbound/no-proxy.js'
 import { guardedLookup } from '../../network/connect.js'
-import { bareHost, type Guard } from '../../network/guard.js'
+import type { Guard } from '../../network/guard.js'
 import type { BucketLocation } from './location.js'
 
 export type S3Sdk = typeof import('@aws-sdk/client-s3')

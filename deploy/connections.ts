@@ -1,0 +1,127 @@
+/**
+ * The command's connections: through HTTPS_PROXY or HTTP_PROXY, and with the system's certificate authorities. Many companies' proxies
+ * lead only to the internet, and a laptop keeps its variables at home. So where the proxy fails and the registry answers directly, the
+ * command goes on directly, and says so.
+ */
+import type { Socket } from 'node:net'
+import type { buildConnector, Dispatcher } from 'undici'
+import { abortable } from '../protocol/runtime/abortable.js'
+import { deadline } from '../protocol/runtime/deadline.js'
+import {
+  type OutboundProxy,
+  ProxyError,
+  proxyFor,
+  proxyRefusal,
+  type Variables,
+} from '../protocol/runtime/outbound/proxy.js'
+
+const CONNECT_MS = 15_000
+/** A firewall often drops direct connections silently, and the proxy's error should not wait long for that. */
+const DIRECT_TRIAL_MS = 3_000
+/** Proxies answer with these in the registry's place. */
+const PROXY_STATUSES = [403, 407, 502, 503, 504]
+
+export class Connections {
+  readonly #variables: Variables
+  readonly #warn: (sentence: string) => void
+  /** By origin. undefined: direct. */
+  readonly #proxies = new Map<string, Promise<OutboundProxy | undefined>>()
+  readonly #agents = new Map<string, Promise<Dispatcher>>()
+
+  constructor(variables: Variables, warn: (sentence: string) => void) {
+    this.#variables = variables
+    this.#warn = warn
+  }
+
+  /** Like `fetch`. It throws a `ProxyError` if the proxy is the reason why there is no reply. */
+  async send(address: string, init: RequestInit): Promise<Response> {
+    const url = new URL(address)
+    const choice = this.proxyTo(url)
+    const proxy = await (init.signal ? abortable(choice, init.signal) : choice)
+    if (!proxy && url.protocol === 'http:') return fetch(address, init)
+    const [undici, dispatcher] = await Promise.all([import('undici'), this.#agent(url, proxy)])
+    return undici.fetch(address, { ...(init as object), dispatcher }) as Promise<Response>
+  }
+
+  /** The proxy through which requests to this origin go. The choice is made once, unless it fails. */
+  proxyTo(url: URL): Promise<OutboundProxy | undefined> {
+    const choice = this.#proxies.get(url.origin) ?? this.#choose(url)
+    this.#proxies.set(url.origin, choice)
+    choice.catch(() => this.#proxies.delete(url.origin))
+    return choice
+  }
+
+  async #choose(url: URL): Promise<OutboundProxy | undefined> {
+    let proxy: OutboundProxy | undefined
+    try {
+      proxy = proxyFor(url, this.#variables)
+      if (proxy) await this.#try(url, proxy, 2 * CONNECT_MS)
+      return proxy
+    } catch (error) {
+      const isDirectWay = await this.#try(url, undefined, DIRECT_TRIAL_MS).then(
+        () => true,
+        () => false,
+      )
+      // Another status than 407 may be the registry's own, or that of its reverse proxy, and concern only this path.
+      if (!isDirectWay && error instanceof TrialAnswer) return proxy
+      if (!isDirectWay) throw error
+      const cause =
+        error instanceof ProxyError ? error.message : `The proxy ${proxy?.url.host} does not lead to ${url.host}`
+      this.#warn(
+        `${cause}. This command connects directly instead; package clients need ${url.hostname} in NO_PROXY for that.`,
+      )
+      return undefined
+    }
+  }
+
+  /** The request has no credentials, and its connection serves the next one. A real request could not be repeated if it streams a body. */
+  async #try(url: URL, proxy: OutboundProxy | undefined, ms: number): Promise<void> {
+    const agent = await this.#agent(url, proxy)
+    const signal = deadline(ms)
+    const asked = agent.request({ origin: url.origin, path: '/health', method: 'GET', signal })
+    const { statusCode, headers, body } = await abortable(asked, signal)
+    await body.dump()
+    if (proxy && statusCode === 407) throw proxyRefusal(proxy, url.host, 407, String(headers['proxy-authenticate']))
+    if (PROXY_STATUSES.includes(statusCode)) throw new TrialAnswer()
+  }
+
+  #agent(url: URL, proxy: OutboundProxy | undefined): Promise<Dispatcher> {
+    const key = `${url.origin} ${proxy?.url ?? ''}`
+    const agent = this.#agents.get(key) ?? dispatcherTo(url, proxy)
+    this.#agents.set(key, agent)
+    return agent
+  }
+}
+
+class TrialAnswer extends Error {}
+
+/** A pool of connections to the origin of `url`. Proxies allow CONNECT only for https, and get other requests with their whole address. */
+export async function dispatcherTo(
+  url: URL,
+  proxy: OutboundProxy | undefined,
+  limits: { connections?: number; maxResponseSize?: number } = {},
+): Promise<Dispatcher> {
+  const [{ Pool }, { openProxy, openTcp, openTls }] = await Promise.all([
+    import('undici'),
+    import('../protocol/runtime/outbound/sockets.js'),
+  ])
+  const open = (signal: AbortSignal): Promise<Socket> => {
+    if (url.protocol === 'https:') return openTls(url, proxy, signal)
+    return proxy ? openProxy(proxy, signal) : openTcp(url, undefined, signal)
+  }
+  const connect: buildConnector.connector = (_, done) =>
+    void open(deadline(CONNECT_MS)).then(
+      (socket) => done(null, socket),
+      (error: Error) => done(error, null),
+    )
+  const pool = new Pool(url.origin, { ...limits, connect })
+  if (!proxy || url.protocol === 'https:') return pool
+  const login = proxy.authorization === undefined ? {} : { 'proxy-authorization': proxy.authorization }
+  return pool.compose((dispatch) => (request, handler) => {
+    const headers = { ...(request.headers as Record<string, string>), ...login }
+    return dispatch({ ...request, path: url.origin + request.path, headers }, handler)
+  })
+}
+
+/** The connections of this process. Like NODE_EXTRA_CA_CERTS, the proxy is a matter of the process's own environment. */
+export const connections = new Connections(process.env, (sentence) => process.stderr.write(`cairn: ${sentence}\n`))
