@@ -11,6 +11,7 @@ const code = await runProgram(process.argv.slice(2), {
   interactive: process.stdin.isTTY === true && process.stderr.isTTY === true,
   environment: process.env,
   home: homedir(),
+  platform: process.platform,
   folder: process.cwd(),
 })
 // Idle connections must not keep the process running.

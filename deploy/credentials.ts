@@ -1,15 +1,16 @@
 /**
- * The tokens of `cairn login`: one API token per registry, in `~/.config/cairn/credentials.json` (or below
- * XDG_CONFIG_HOME), with mode 0600.
+ * The tokens of `cairn login`: one API token per registry, in the private file `credentials.json` of Cairn's folder.
  *
  *     { "http://127.0.0.1:8080": { "username": "admin", "token": "cairn_…", "id": "…" } }
  *
  * The registry of the last login stands last.
  */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { RegistryError } from '../protocol/runtime/errors.js'
 import { record } from './json-record.js'
+import { cairnFolder, type Home } from './platform/home.js'
+import { writePrivateFile } from './platform/private-file.js'
 
 export interface Credential {
   username: string
@@ -18,17 +19,8 @@ export interface Credential {
   id: string
 }
 
-export interface Home {
-  environment: Readonly<Record<string, string | undefined>>
-  home: string
-}
-
-export function configHome({ environment, home }: Home): string {
-  return environment.XDG_CONFIG_HOME || join(home, '.config')
-}
-
 function credentialsPath(home: Home): string {
-  return join(configHome(home), 'cairn', 'credentials.json')
+  return join(cairnFolder(home), 'credentials.json')
 }
 
 export async function credentialFor(origin: string, home: Home): Promise<Credential | undefined> {
@@ -45,9 +37,7 @@ export async function storeCredential(origin: string, credential: Credential | u
   const path = credentialsPath(home)
   const { [origin]: _, ...others } = await readAll(path)
   const all = credential === undefined ? others : { ...others, [origin]: credential }
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-  await writeFile(`${path}.new`, `${JSON.stringify(all, null, 2)}\n`, { mode: 0o600, flush: true })
-  await rename(`${path}.new`, path)
+  writePrivateFile(path, `${JSON.stringify(all, null, 2)}\n`, home)
 }
 
 async function readAll(path: string): Promise<Record<string, Credential>> {

@@ -6,8 +6,9 @@ import { Client, listOf, printable } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
 import { withSecretFiles } from './config/secret-files.js'
 import type { ProgramPart } from './config/table.js'
-import { credentialFor, type Home, lastLogin } from './credentials.js'
+import { credentialFor, lastLogin } from './credentials.js'
 import { usageError } from './exit-code.js'
+import type { Home } from './platform/home.js'
 
 export interface Terminal extends Home {
   out: NodeJS.WritableStream

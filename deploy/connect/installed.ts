@@ -7,10 +7,10 @@ import { delimiter, isAbsolute, join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { type AskClient, type ClientSetup, SCRATCH, type UserMachine } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { configHome } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { usageError } from '../exit-code.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import { configHome } from '../platform/home.js'
 import type { Terminal } from '../terminal.js'
 import { naming } from './plan.js'
 import { setupsOf } from './setups.js'
@@ -75,7 +75,7 @@ export function asking({ name, path }: MachineClient, { folder: cwd, environment
 export function userMachine(terminal: Terminal): UserMachine {
   const { home, environment } = terminal
   const read = (path: string): string => naming(path, () => openUserFile(path).text ?? '')
-  return { home, environment, configHome: configHome(terminal), platform: process.platform, exists: existsSync, read }
+  return { home, environment, configHome: configHome(terminal), platform: terminal.platform, exists: existsSync, read }
 }
 
 function isProgram(path: string): boolean {

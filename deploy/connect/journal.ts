@@ -1,10 +1,11 @@
-/** What `cairn connect` has chosen and changed, in `~/.config/cairn/connect.json`. It holds tokens, so its mode is 0600. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+/** What `cairn connect` has chosen and changed, in `connect.json` of Cairn's folder. It holds tokens, so it is private. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
-import { configHome, type Home } from '../credentials.js'
+import { cairnFolder, type Home } from '../platform/home.js'
+import { writePrivateFile } from '../platform/private-file.js'
 import { fileEditSchema } from './edits.js'
 
 const journalSchema = z.object({
@@ -43,10 +44,8 @@ export function readJournal(home: Home): ConnectJournal {
 
 export function writeJournal(home: Home, journal: ConnectJournal): void {
   const path = journalPath(home)
-  if (journal.connection || Object.keys(journal.files).length > 0) {
-    writeFileSync(`${path}.new`, JSON.stringify(journal), { mode: 0o600, flush: true })
-    renameSync(`${path}.new`, path)
-  } else rmSync(path, { force: true })
+  if (journal.connection || Object.keys(journal.files).length > 0) writePrivateFile(path, JSON.stringify(journal), home)
+  else rmSync(path, { force: true })
 }
 
 /** Keeps two commands from writing at once, as jobs on one runner might. */
@@ -67,5 +66,5 @@ export function withJournalLock(home: Home, work: () => void): void {
 }
 
 function journalPath(home: Home): string {
-  return join(configHome(home), 'cairn', 'connect.json')
+  return join(cairnFolder(home), 'connect.json')
 }

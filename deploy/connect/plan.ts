@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SettingsEntry, SettingsFile } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Home } from '../credentials.js'
+import type { Home } from '../platform/home.js'
 import { edited, type FileEdit, reverted } from './edits.js'
 import { type ConnectJournal, type LastConnection, readJournal, withJournalLock, writeJournal } from './journal.js'
 import { missingFolders, openUserFile, removeEmptyFolders, type UserFile, writeUserFile } from './user-file.js'

@@ -15,7 +15,8 @@ const TITLE = /^([A-Z][A-Z0-9 /%-]*)?$/
 
 export function commandShapes(): ShapeMembers {
   const [out, err, input] = [new PassThrough(), new PassThrough(), new PassThrough()]
-  const terminal = { out, err, input, watched: false, interactive: false, folder: '/', environment: {}, home: '/' }
+  const home = { environment: {}, home: '/', platform: process.platform }
+  const terminal = { out, err, input, watched: false, interactive: false, folder: '/', ...home }
   return Object.fromEntries(program(terminal).commands.flatMap((command) => commandsFrom(command, '')))
 }
 

@@ -849,6 +849,7 @@ it('completion scripts know every command', () => {
     interactive: false,
     environment: {},
     home: '/',
+    platform: process.platform,
     folder: '/',
   }
   for (const shell of ['bash', 'zsh', 'fish'] as const) {

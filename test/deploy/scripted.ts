@@ -111,10 +111,13 @@ export interface Scene {
   folder: string
   environment?: Record<string, string>
   input?: string
+  /** The system to act as. Default: this one. */
+  platform?: NodeJS.Platform
 }
 
 /** Runs one command line in this process. */
-export async function cairn(args: string[], { folder, environment = {}, input = '' }: Scene): Promise<Said> {
+export async function cairn(args: string[], scene: Scene): Promise<Said> {
+  const { folder, environment = {}, input = '', platform = process.platform } = scene
   const [out, err] = [collector(), collector()]
   const stdin = new PassThrough()
   stdin.end(input)
@@ -126,6 +129,7 @@ export async function cairn(args: string[], { folder, environment = {}, input = 
     interactive: false,
     environment,
     home: folder,
+    platform,
     folder,
   }
   const code = await runProgram(args, terminal)

@@ -30,7 +30,15 @@ describe('the doctor of installed services', () => {
 
   async function plain(flags: DoctorFlags = {}): Promise<DoctorRun> {
     const streams = { out: new PassThrough(), err: new PassThrough(), input: new PassThrough() }
-    const terminal = { ...streams, watched: false, interactive: false, environment: {}, home: folder, folder }
+    const terminal = {
+      ...streams,
+      watched: false,
+      interactive: false,
+      platform: process.platform,
+      environment: {},
+      home: folder,
+      folder,
+    }
     const system = { etc: folder, state: at('state'), user: canSwitch ? 'nobody' : 'root' }
     const code = await runDoctor({ json: true, ...flags }, terminal, system)
     return { code, ...JSON.parse(String(streams.out.read())) }

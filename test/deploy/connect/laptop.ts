@@ -11,6 +11,8 @@ export interface LaptopOptions {
   /** Standard input, or the answer to the question if the terminal is interactive. */
   typed?: string
   interactive?: boolean
+  /** The system to act as. Default: this one. */
+  platform?: NodeJS.Platform
 }
 
 export async function connectAt(
@@ -18,7 +20,7 @@ export async function connectAt(
   args: string[],
   options: LaptopOptions = {},
 ): Promise<{ code: number; output: string }> {
-  const { environment = {}, folder = home, typed = '', interactive = false } = options
+  const { environment = {}, folder = home, typed = '', interactive = false, platform = process.platform } = options
   let output = ''
   const out = new PassThrough().on('data', (chunk) => {
     output += chunk
@@ -32,6 +34,7 @@ export async function connectAt(
     folder,
     home,
     environment,
+    platform,
   }
   const code = await runProgram(['connect', ...args], terminal)
   await new Promise((resolve) => out.on('end', resolve).end())
