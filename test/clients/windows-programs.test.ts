@@ -37,6 +37,6 @@ describe('programs on Windows', missing(wine), () => {
   it('npm.cmd and the command cairn run in the profile of their own user', async () => {
     const { stdout } = await laptop.run('npm config get userconfig')
     assert.equal(stdout.trim(), windowsPath(join(laptop.home, '.npmrc')))
-    assert.match((await laptop.run('cairn version --url http://127.0.0.1:1')).output, /win32-x64/)
+    assert.match((await laptop.run('cairn version')).output, /win32-x64/)
   })
 })

@@ -58,7 +58,7 @@ export async function windowsLaptop(
   const disk = await mkdtemp(join(below, 'windows-'))
   const home = join(disk, 'Zoë Smith')
   const [roaming, local] = [join(home, 'AppData', 'Roaming'), join(home, 'AppData', 'Local')]
-  for (const folder of [roaming, join(local, 'Temp')]) await mkdir(folder, { recursive: true })
+  for (const folder of [roaming, local, join(disk, 'Temp')]) await mkdir(folder, { recursive: true })
   await writeFile(join(disk, 'preload.cjs'), PRELOAD)
   await writeFile(join(disk, 'launcher.cjs'), LAUNCHER)
   if (cairn) await writeFile(join(disk, 'cairn.cmd'), `@node "${windowsPath(cairn)}" %*\r\n`)
@@ -66,8 +66,9 @@ export async function windowsLaptop(
     USERPROFILE: windowsPath(home),
     APPDATA: windowsPath(roaming),
     LOCALAPPDATA: windowsPath(local),
-    TEMP: windowsPath(join(local, 'Temp')),
-    TMP: windowsPath(join(local, 'Temp')),
+    // With a space in this path, the FOR loop of npm.cmd fails in Wine's cmd.exe.
+    TEMP: windowsPath(join(disk, 'Temp')),
+    TMP: windowsPath(join(disk, 'Temp')),
     Path: [...[disk, NODE, join(roaming, 'npm')].map(windowsPath), 'C:\\windows\\system32'].join(';'),
     NODE_OPTIONS: `--require ${JSON.stringify(windowsPath(join(disk, 'preload.cjs')))}`,
     npm_config_update_notifier: 'false',
