@@ -13,6 +13,8 @@ export interface FilePreview {
 }
 
 const HIDDEN = '***'
+/** A large fleet has entries for each of its addresses. */
+const MAX_LINES = 40
 
 export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePreview {
   const { file, edit } = planned
@@ -44,7 +46,8 @@ export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePr
 
 export function previewText({ path, action, lines, notes }: FilePreview): string[] {
   if (action === 'keep' && notes.length === 0) return []
-  return ['', `${path} (${action})`, ...[...lines, ...notes].map((line) => `  ${line}`)]
+  const more = lines.length > MAX_LINES ? [`… and ${lines.length - MAX_LINES} more lines, which --json shows`] : []
+  return ['', `${path} (${action})`, ...[...lines.slice(0, MAX_LINES), ...more, ...notes].map((line) => `  ${line}`)]
 }
 
 /** Hides the credentials and the query of a URL, and whatever follows the name of a secret. */
@@ -53,7 +56,7 @@ export function withoutSecrets(line: string): string {
     line
       .replace(/:\/\/[^\s/]*@/g, `://${HIDDEN}@`)
       .replace(/\?[^\s"]+/g, `?${HIDDEN}`)
-      .replace(/((?:tokens?|password|ident|"auth|auth_header)"?\s*[=:>]).*/i, `$1${HIDDEN}`),
+      .replace(/((?:tokens?|password|ident|"auth|_auth|auth_header)"?\s*[=:>]|authorization" ).*/i, `$1${HIDDEN}`),
   )
 }
 

@@ -20,6 +20,10 @@ import { pathOf } from '../../protocol/format/settings-place.js'
 import { fileText, isList, keyOf, plainText, SPELLINGS } from '../../protocol/format/settings-text.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 
+/** Each address costs a few lines in each client's files, and the time to edit a file grows with the square of its entries. */
+const MAX_OTHER_SITES = 100
+const TOO_MANY_SITES = `Only ${MAX_OTHER_SITES} of the fleet's other addresses are set up for lock files. One name for all nodes has no such limit.`
+
 const entrySchema = z.record(z.string(), z.unknown())
 
 export async function setupsOf(format: Format): Promise<readonly ClientSetup[]> {
@@ -39,9 +43,14 @@ function setupOf(format: Format, { name, connect }: PackageClient, preset: strin
     ...setup,
     ...(preset !== undefined && { preset }),
     files: (target, machine) => {
-      const client = clientsOf(format, { ...target, folder: machine.home }).find((one) => one.name === name)
+      const otherSites = target.otherSites.slice(0, MAX_OTHER_SITES)
+      const client = clientsOf(format, { ...target, otherSites, folder: machine.home }).find((one) => one.name === name)
       if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
-      return filesOf(client, target.token !== undefined, machine)
+      const files = filesOf(client, target.token !== undefined, machine)
+      const [first] = files
+      if (first && otherSites.length < target.otherSites.length)
+        first.note = `${first.note ?? ''} ${TOO_MANY_SITES}`.trim()
+      return files
     },
   }
 }
@@ -62,10 +71,13 @@ function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine)
 
 /** The entry of a setting, after the sections that it needs. */
 function entriesOf(syntax: SyntaxName, setting: ValueSetting): SettingsEntry[] {
-  const { value, ifPresent } = setting
+  const { value, ifPresent, ifAbsent } = setting
   const key = keyOf(setting)
   const spelled = (written: SettingValue): string => SPELLINGS[syntax].entry(key.at(-1) ?? '', written)
-  const text = isList(value) ? (present?: string) => extended(syntax, present, value, spelled) : spelled(value)
+  const text = (present?: string): string => {
+    if (ifAbsent && present !== undefined) return present
+    return isList(value) ? extended(syntax, present, value, spelled) : spelled(value)
+  }
   if (ifPresent) return [{ key, text, ifPresent }]
   const sections = key.slice(0, -1).map((name, depth) => section(key.slice(0, depth + 1), empty(syntax, name, depth)))
   return [...(syntax === 'json' ? [section([], '{}')] : []), ...sections, { key, text }]

@@ -4,10 +4,10 @@ import {
   type ClientFile,
   type ClientRepository,
   destinationsOf,
+  labelOf,
   only,
   ownToken,
   type PackageClient,
-  type PublishDestination,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
@@ -19,7 +19,7 @@ const CONFIG: ClientFile = { ...inCargoHome('config'), name: '~/.cargo/config.to
 const CREDENTIALS = inCargoHome('credentials')
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { base, key, isLocal, package: asked = ANY_CRATE } = repository
+  const { base, key, isLocal, otherSites, package: asked = ANY_CRATE } = repository
   const token = ownToken(repository)
   const name = registryName(key)
   const table = `registries.${name}`
@@ -29,6 +29,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     key: [table, field],
     variable: `CARGO_${table}_${field}`.toUpperCase().replaceAll(/[.-]/g, '_'),
   })
+  const apart = destinationsOf(repository).filter((one) => one.key !== key)
   const index = `sparse+${base}/`
   const add = command`cargo add ${exactly(asked, '@')} --registry ${name}`
   return [
@@ -42,7 +43,11 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         // The guide's lines name the registry instead.
         ...only(
           'connect',
-          !isLocal && { file: CONFIG, key: [`source.${DEFAULT_SOURCE}`, 'replace-with'], value: name },
+          !isLocal && {
+            file: CONFIG,
+            key: [`source.${DEFAULT_SOURCE}`, 'replace-with'],
+            value: otherSites.length > 0 ? nearName(key) : name,
+          },
         ),
         {
           ...ofRegistry('token', token, CREDENTIALS),
@@ -50,7 +55,8 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
           isCredential: true,
           inCi: true,
         },
-        ...destinationsOf(repository).flatMap((one) => (one.key === key ? [] : publishSettings(one))),
+        ...apart.flatMap((one) => registrySettings(registryName(one.key), one.base, one.token)),
+        ...[key, ...apart.map((one) => one.key)].flatMap((one) => travelSettings(one, repository)),
       ],
       install: shell(add),
       publish: shell(`cargo publish --registry ${name}`),
@@ -76,13 +82,34 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   ]
 }
 
-/** Another repository to publish to becomes a registry of its own name. */
-function publishSettings({ key, base, token }: PublishDestination): ValueSetting[] {
-  const table = `registries.${registryName(key)}`
+/**
+ * A project may give the registry the address of another office, which then stands in its lock file. Each such address is replaced by a
+ * second registry at the node, whose name no project overrides. Cargo refuses two registries with one URL, so it has the format's own path.
+ */
+function travelSettings(key: string, { site, otherSites, token }: ClientRepository): ValueSetting[] {
+  if (otherSites.length === 0) return []
+  return [
+    ...registrySettings(nearName(key), `${site}/cargo/${key}`, token),
+    ...otherSites.flatMap((other) => {
+      const table = `source.${labelOf(other)}-${registryName(key)}`
+      return [
+        { file: CONFIG, key: [table, 'registry'], value: `sparse+${other}/repository/${key}/` },
+        { file: CONFIG, key: [table, 'replace-with'], value: nearName(key) },
+      ]
+    }),
+  ]
+}
+
+function nearName(key: string): string {
+  return `cairn-nearest-${registryName(key)}`
+}
+
+function registrySettings(name: string, base: string, token: string): ValueSetting[] {
+  const table = `registries.${name}`
   return [
     { file: CONFIG, key: [table, 'index'], value: `sparse+${base}/` },
-    { file: CONFIG, key: [table, 'credential-provider'], value: PROVIDER },
-    { file: CREDENTIALS, key: [table, 'token'], value: token },
+    { file: CONFIG, key: [table, 'credential-provider'], value: PROVIDER, isCredential: true },
+    { file: CREDENTIALS, key: [table, 'token'], value: token, isCredential: true },
   ]
 }
 

@@ -30,14 +30,15 @@ function publishingScript({ site, user, isHttp, publishing }: ClientRepository):
   return `
 allprojects { project ->
   project.pluginManager.withPlugin('maven-publish') {
-    project.publishing.repositories.withType(MavenArtifactRepository).all { repository ->
+    // Gradle 4 refuses to configure this extension after it has been read.
+    project.publishing { it.repositories.withType(MavenArtifactRepository).all { repository ->
       def url = repository.url.toString() + '/'
       def key = ${JSON.stringify(publishing.keys)}.find { key -> sites.any { url.startsWith(it + '/repository/' + key + '/') } }
       if (!key || !lacksLogIn(repository)) return
       repository.url = new URI('${site}/repository/' + key)
       if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = ${isHttp}
       repository.credentials { username = '${user}'; password = '${publishing.token}' }
-    }
+    } }
   }
 }`
 }

@@ -14,6 +14,7 @@ import {
 } from '../../protocol/format/package-client.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { command } from '../../protocol/runtime/shell-command.js'
+import { keyAt, oldYarnTravelSettings, yarnTravelSettings } from './travel.js'
 
 const NPMRC: ClientFile = { syntax: 'ini', places: [movedNpmrc, '~/.npmrc'] }
 const PROJECT_NPMRC: ClientFile = { syntax: 'ini', name: '.npmrc, in the project' }
@@ -57,6 +58,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         isCredential: true,
       }),
     ),
+    ...yarnTravelSettings(YARNRC_YML, repository),
     detour !== undefined && { file: YARNRC_YML, key: 'npmPublishRegistry', value: detour.base },
   ]
   const yarnOnce = `${isHttp ? command`${whitelist.variable}=${hostname} ` : ''}${command`${server.variable}=${base}`}`
@@ -106,6 +108,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
           isCredential: true,
         },
         { file: YARNRC, key: 'registry', value: url },
+        ...oldYarnTravelSettings(YARNRC, repository),
         // Each project chooses its generation of Yarn, so both are set up.
         ...only('connect', ...yarn),
       ],
@@ -122,11 +125,6 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       },
     },
   ]
-}
-
-/** The name of a setting that counts for a URL and for all below it. */
-function keyAt(url: string, name: string): string {
-  return `${url.replace(/^https?:/, '')}/:${name}`
 }
 
 function npmSetting(key: string, value: string): ValueSetting {

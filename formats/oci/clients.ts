@@ -67,6 +67,11 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         { variable: 'CAIRN_IMAGES', value: images },
         // Docker has one log-in for each host.
         { ...entry(DOCKER_CONFIG, host, publishing?.token ?? token), command: `docker login ${host} ${credentials}` },
+        // Images name the node at which they were pinned, and Docker has no mirrors for that. It cannot keep a log-in to a path.
+        ...repository.otherSites
+          .map((site) => new URL(site))
+          .filter((url) => url.pathname === '/')
+          .map((url): ValueSetting => ({ ...entry(DOCKER_CONFIG, url.host, token), ifAbsent: true })),
       ],
       connect: {
         programs: ['docker'],

@@ -6,6 +6,7 @@ import {
   type ClientRepository,
   type ClientSetting,
   destinationsOf,
+  labelOf,
   only,
   type PackageClient,
   type PublishDestination,
@@ -67,6 +68,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         // Under `cairn run`, uv would send this token to wherever a build publishes.
         ...only('guide', { variable: 'UV_PUBLISH_TOKEN', value: token, isCredential: true, inCi: true }),
         ...uvPublishSettings(destinations, repository),
+        ...uvTravelSettings(repository),
       ],
       install: shell(`uv pip install --default-index ${index} ${spec}`),
       publish: shell(`uv publish --publish-url ${legacy} --token ${token}`),
@@ -129,12 +131,27 @@ function uvPublishSettings(
 ): ValueSetting[] {
   return destinations.flatMap(({ key, base, token }, i) => {
     const url = `${base}/legacy/`.replace('://', `://${USER}:${token}@`)
-    const index = { url: authorized(`${base}/simple/`, USER), 'publish-url': url, explicit: true }
     return [
       ...(i === 0 ? [{ file: UV_TOML, key: 'publish-url', value: url }] : []),
-      ...Object.entries(index).map(([field, value]) => ({ file: UV_TOML, key: [`index name="${key}"`, field], value })),
+      ...explicitIndex(key, { url: authorized(`${base}/simple/`, USER), 'publish-url': url }),
     ]
   })
+}
+
+/** uv accepts a lock file that names any of its indexes, and sends an index's credentials with downloads from the same server. */
+function uvTravelSettings({ key, otherSites, authorized }: ClientRepository): ValueSetting[] {
+  return otherSites.flatMap((site) =>
+    explicitIndex(labelOf(site), { url: authorized(`${site}/repository/${key}/simple/`, USER) }),
+  )
+}
+
+/** uv searches such an index only for packages that name it. */
+function explicitIndex(name: string, fields: Record<string, string>): ValueSetting[] {
+  return Object.entries({ explicit: true, ...fields }).map(([field, value]) => ({
+    file: UV_TOML,
+    key: [`index name="${name}"`, field],
+    value,
+  }))
 }
 
 /** A new file would hide the settings of the one that pip reads now. On macOS, pip uses the system's folder only if that exists. */

@@ -60,6 +60,8 @@ export interface ValueSetting extends SettingScope {
   key?: string | readonly string[]
   /** `cairn connect` only replaces the entry, and does not add it. */
   ifPresent?: true
+  /** `cairn connect` only adds the entry, and leaves one that the user has made. */
+  ifAbsent?: true
 }
 
 export type SettingValue = string | boolean | readonly SettingValue[] | { readonly [name: string]: SettingValue }
@@ -141,6 +143,12 @@ export function destinationsOf({ site, publishing }: ClientRepository): PublishD
 /** The token for the URL of the repository itself, for a client that cannot have two for one URL. */
 export function ownToken({ key, token, publishing }: ClientRepository): string {
   return publishing?.keys.includes(key) ? publishing.token : token
+}
+
+/** A name for the settings of one of `otherSites`. Different URLs get different names, of letters, digits, `-` and `_`. */
+export function labelOf(site: string): string {
+  const spelled = (sign: string): string => (sign === '.' ? '-' : `_${sign.charCodeAt(0).toString(16)}`)
+  return `cairn-${site.replace('https://', '').replace(/[^a-z0-9]/g, spelled)}`
 }
 
 /** Restricts settings to one use. */

@@ -22,7 +22,7 @@ export const SPELLINGS: Record<SyntaxName, Spelling> = {
       return inBrackets(`[${name}]`, [field.replace('=', ' = '), ...entries], sections)
     },
   },
-  words: { entry: (name, value) => `${name} ${JSON.stringify(value)}`, section: withoutHead },
+  words: { entry: (name, value) => `${bare(name)} ${JSON.stringify(value)}`, section: withoutHead },
   yaml: {
     entry: (name, value) => `${bare(name)}: ${flow(value, (field) => `${bare(field)}:`)}`,
     section: (name, ...parts) => `${bare(name)}: ${braces(parts.flat())}`,
