@@ -30,6 +30,7 @@ import { pages } from './pages/index.js'
 import type { AdminPage, FormResult, FormSubmission, LiveContext } from './pages/page.js'
 import type { RepositoryStanding } from './pages/repositories/tabs.js'
 import { ownerNote } from './pages/settings/configuration.js'
+import { shellOf } from './pages/shell-choice.js'
 import { api, relay, restClient, restReader } from './rest.js'
 import type { ConsoleSiteSource, PageSource } from './site-source.js'
 
@@ -257,6 +258,7 @@ async function renderPage(
       forms,
       audits,
       site: siteUrl(request),
+      shell: shellOf(request, context.query),
       client: clientOf(request, visitor.principal),
       manages: (key) => {
         const project = source.metadata.access('project', key)

@@ -10,6 +10,7 @@ import type { Content, Html } from '../html.js'
 import type { RestClient, RestQuery, RestReader } from '../rest.js'
 import type { LivePart } from '../table.js'
 import type { RepositoryTab } from './repositories/tabs.js'
+import type { ShellChoice } from './shell-choice.js'
 
 export interface AdminPage {
   /** For example '/admin/users/{name}'. `{path*}` matches several segments. */
@@ -76,6 +77,8 @@ export interface PageContext {
   path: string
   /** Beginning of absolute URLs, as the visitor reaches the console. Without a trailing slash. */
   site: string
+  /** The shell for which lines to copy are written. */
+  shell: ShellChoice
   rest: RestReader
   forms: Forms
   nowMs: number

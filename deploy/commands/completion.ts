@@ -1,4 +1,4 @@
-/** `cairn completion`: prints a script that completes commands and options in bash, zsh or fish. It is generated from the commands. */
+/** `cairn completion`: prints a script that completes commands and options in bash, zsh, fish or PowerShell. It is generated from the commands. */
 import { Argument, Command } from 'commander'
 import type { Terminal } from '../terminal.js'
 
@@ -8,12 +8,15 @@ interface Entry {
   words: { word: string; help: string }[]
 }
 
-const SHELLS = ['bash', 'zsh', 'fish'] as const
+const SHELLS = ['bash', 'zsh', 'fish', 'powershell'] as const
+const IN_POWERSHELL = 'cairn completion powershell | Out-String | Invoke-Expression'
 
 /** `program` is called when the command runs, after all commands were added. */
 export function completionCommand(terminal: Terminal, program: () => Command): Command {
   return new Command('completion')
-    .description('print a completion script: source <(cairn completion bash)')
+    .description(
+      `print a completion script: ${terminal.platform === 'win32' ? IN_POWERSHELL : 'source <(cairn completion bash)'}`,
+    )
     .addArgument(new Argument('<shell>').choices(SHELLS))
     .action((shell: (typeof SHELLS)[number]) => {
       terminal.out.write(completionScript(shell, program()))
@@ -23,6 +26,7 @@ export function completionCommand(terminal: Terminal, program: () => Command): C
 export function completionScript(shell: (typeof SHELLS)[number], program: Command): string {
   const entries = entriesOf(program, [])
   if (shell === 'fish') return fish(entries)
+  if (shell === 'powershell') return powerShell(entries)
   const script = bash(entries)
   return shell === 'zsh' ? `autoload -U +X bashcompinit && bashcompinit\n${script}` : script
 }
@@ -73,6 +77,25 @@ function fish(entries: Entry[]): string {
     )
   })
   return `${lines.join('\n')}\n`
+}
+
+/** Only names stand in the script. It is ASCII, so that the console's code page does not matter. */
+function powerShell(entries: Entry[]): string {
+  const rows = entries.map(
+    ({ path, words }) => `    ${quoted(`cairn ${path}`.trim())} = ${quoted(words.map(({ word }) => word).join(' '))}`,
+  )
+  return `Register-ArgumentCompleter -Native -CommandName cairn, cairn.cmd, cairn.ps1 -ScriptBlock {
+  param($current, $line, $cursor)
+  $words = @{
+${rows.join('\n')}
+  }
+  $path = 'cairn'
+  foreach ($word in $line.CommandElements | Select-Object -Skip 1) {
+    if ($word.Extent.EndOffset -lt $cursor -and $words.ContainsKey("$path $word")) { $path = "$path $word" }
+  }
+  $words[$path].Split(' ') | Where-Object { $_.StartsWith($current) }
+}
+`
 }
 
 function quoted(text: string): string {

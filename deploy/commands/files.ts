@@ -2,10 +2,11 @@
 
 import { once } from 'node:events'
 import { stat } from 'node:fs/promises'
-import { basename, join, resolve } from 'node:path'
+import { basename, join, posix, resolve } from 'node:path'
 import type { Command } from 'commander'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
+import { isFileName } from '../platform/file-names.js'
 import { type ClientFlags, type Columns, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { getFile, getStream } from '../transfer/get.js'
 import { progress } from '../transfer/progress.js'
@@ -20,7 +21,8 @@ export function putCommand(terminal: Terminal): Command {
     .argument('<file>', 'file, or - for standard input')
     .argument('<target>', 'repository/path, or repository/folder/ to keep the file name')
     .action(async (file: string, text: string, flags: ClientFlags) => {
-      const target = named(parseTarget(text), file)
+      // PowerShell completes paths with backslashes.
+      const target = named(parseTarget(terminal.platform === 'win32' ? text.replaceAll('\\', '/') : text), file)
       const client = await connectTo(target, flags, terminal)
       const total = file === '-' ? undefined : (await stat(resolve(terminal.folder, file)).catch(() => undefined))?.size
       const shown = progress(basename(target.path), total, terminal)
@@ -50,16 +52,14 @@ export function getCommand(terminal: Terminal): Command {
     .option('-o, --output <file>', 'file to write, or - for standard output; default: the file’s own name')
     .action(async (text: string, flags: ClientFlags & { output?: string }) => {
       const target = parseTarget(text)
-      const name = basename(target.path)
+      const name = posix.basename(target.path)
       if (name === '') throw usageError(`${text} names no file`)
       const client = await connectTo(target, flags, terminal)
       if (flags.output === '-') {
         await getStream(client, target.urlPath, (chunk) => written(terminal.out, chunk))
         return
       }
-      const given = resolve(terminal.folder, flags.output ?? name)
-      const folder = (await stat(given).catch(() => undefined))?.isDirectory() === true
-      const destination = folder ? join(given, name) : given
+      const destination = await destinationOf(name, flags.output, terminal)
       let shown = progress(name, undefined, terminal)
       let known: number | undefined
       const at = (done: number, total: number | undefined): void => {
@@ -85,6 +85,14 @@ export function getCommand(terminal: Terminal): Command {
           `${destination} (${size(fetched.size)}, sha256 ${digest}${verified ? '' : ', which the registry does not state'})`,
       )
     })
+}
+
+async function destinationOf(name: string, output: string | undefined, terminal: Terminal): Promise<string> {
+  const given = resolve(terminal.folder, output ?? name)
+  const isFolder = (await stat(given).catch(() => undefined))?.isDirectory() === true
+  if ((output === undefined || isFolder) && !isFileName(name, terminal.platform))
+    throw usageError(`No file can have the name "${name}" on this machine; give it another one with --output`)
+  return isFolder ? join(given, name) : given
 }
 
 export function lsCommand(terminal: Terminal): Command {

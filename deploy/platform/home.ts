@@ -39,10 +39,10 @@ export function appData(home: Home): string {
   return variable(home, 'APPDATA') ?? join(home.home, 'AppData', 'Roaming')
 }
 
-/** The folder of Cairn's own files: `~/.config/cairn`, and on Windows `%APPDATA%\cairn` unless only the former exists. */
+/** The folder of Cairn's own files: `~/.config/cairn`, and on Windows `%APPDATA%\cairn` unless an earlier version has used the former. */
 export function cairnFolder(home: Home): string {
   const usual = join(configHome(home), 'cairn')
   if (home.platform !== 'win32') return usual
-  const own = join(appData(home), 'cairn')
-  return existsSync(usual) && !existsSync(own) ? usual : own
+  const isInUse = ['credentials.json', 'connect.json'].some((name) => existsSync(join(usual, name)))
+  return isInUse ? usual : join(appData(home), 'cairn')
 }

@@ -18,6 +18,7 @@ import {
   UNFINISHED,
 } from '../../protocol/stores/export/manifest.js'
 import type { Client } from '../client.js'
+import { isFileName } from '../platform/file-names.js'
 import { restPath } from '../rest-path.js'
 import { getFile } from './get.js'
 
@@ -171,7 +172,9 @@ export class ExportFolder {
 
   /** This is synchronous, so that two names that the file system takes for the same cannot both find their place free. */
   #settle(staged: string, repository: string, file: ExportedFile): string {
-    const places = placesOf(repository, file).map((place) => join(this.#root, place))
+    const places = placesOf(repository, file)
+      .filter((place) => place.split('/').every((name) => isFileName(name, process.platform)))
+      .map((place) => join(this.#root, place))
     for (const [i, place] of places.entries()) {
       const isLast = i === places.length - 1
       try {

@@ -3,10 +3,11 @@
  * the right bytes or its previous contents. A `.part` file of an earlier attempt is continued.
  */
 import { createHash, type Hash } from 'node:crypto'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { type FileHandle, open, rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { bodyBytes, type Client } from '../client.js'
+import { renameWhenFree } from '../platform/private-file.js'
 import { isTransient, RETRY_MS } from './put.js'
 
 export interface FetchedFile {
@@ -41,7 +42,9 @@ export async function getFile(
     const fetching = new Fetching(client, urlPath, file, options)
     const fetched = await fetching.run()
     await file.sync()
-    await rename(part, destination)
+    // Some of Windows's file systems cannot rename a file that is open.
+    await file.close()
+    renameWhenFree(part, destination)
     return fetched
   } catch (error) {
     // Wrong bytes are removed; an incomplete file stays, to be continued.

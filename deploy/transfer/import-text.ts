@@ -1,4 +1,6 @@
 /** What `cairn import` prints. */
+
+import { inShellOf } from '../../protocol/format/powershell.js'
 import type { ImportReportLine, ImportStatus } from '../../protocol/rest/shapes/imports.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 import { printable } from '../client.js'
@@ -78,11 +80,13 @@ export function differencesText({
   ]
 }
 
-export function reportText(name: string, line: ImportReportLine): string {
+export function reportText(name: string, line: ImportReportLine, platform: string): string {
   const { outcome, repository, path, reason, retry, difference } = line
   const accepting =
     difference &&
-    (difference.is_accepted ? 'The plan accepts this' : command`cairn import accept -- ${name} ${difference.name}`)
+    (difference.is_accepted
+      ? 'The plan accepts this'
+      : inShellOf(platform, command`cairn import accept -- ${name} ${difference.name}`))
   const details = [reason, retry, accepting].flatMap((text) => (text === null ? [] : `    ${text}`))
   return [`${outcome}  ${repository}  ${path}`.trimEnd(), ...details].map(printable).join('\n')
 }

@@ -91,7 +91,8 @@ export class ImportConversation {
       importReport.decode(await this.#client.call('GET /imports/{name}/report', { name, query })),
     )
     for await (const { items, incomplete } of pages) {
-      for (const line of items) print(this.#terminal, this.#flags, line, () => reportText(name, line))
+      for (const line of items)
+        print(this.#terminal, this.#flags, line, () => reportText(name, line, this.#terminal.platform))
       if (items.length > 0 || incomplete !== null) ending = incomplete
     }
     if (ending !== null) this.#terminal.err.write(`${printable(ending)}\n`)

@@ -42,6 +42,8 @@ export interface GuideTarget {
   mirroredSite?: MirroredSite | undefined
   /** What to install. Default: an example. */
   package?: InstalledPackage
+  /** The reader's system, as Node names it. Default: Linux, whose lines also work on macOS. */
+  platform?: string
 }
 
 /** The download site that a repository mirrors, if it has a preset (download-site.ts). */

@@ -10,11 +10,14 @@ import {
 } from './client-guide.js'
 import { guidesOf } from './client-lines.js'
 import type { Format } from './format.js'
+import { inPowerShell, windowsFileName } from './powershell.js'
 
 const TITLES = { configure: 'Set up', logIn: 'Log in', publish: 'Publish', install: 'Install', ci: 'In CI' } as const
 const STEPS = ['configure', 'logIn', 'publish', 'install', 'ci'] as const
 /** Clients in a snippet; the most used ones stand first in each format. */
 const IN_SNIPPET = 2
+/** It stands before the lines that have no counterpart in PowerShell. */
+export const ONLY_POSIX = '# These lines are for a POSIX shell, as in WSL, and not for PowerShell'
 
 interface ClientStep extends ClientLines {
   title: string
@@ -27,12 +30,12 @@ export interface GuideBlock {
 }
 
 /** The steps of a client in the order in which users take them. */
-export function stepsOf({ publish, ...guide }: ClientGuide, publishes: boolean): ClientStep[] {
+export function stepsOf({ publish, ...guide }: ClientGuide, publishes: boolean, platform?: string): ClientStep[] {
   const all: ClientGuide = publishes && publish ? { ...guide, publish } : guide
   const ci = all.ci ?? withVariable(all)
   return STEPS.flatMap((step) => {
     const lines = step === 'ci' ? ci : all[step]
-    return lines ? [{ title: TITLES[step], ...lines }] : []
+    return lines ? [{ title: TITLES[step], ...onPlatform(lines, platform) }] : []
   })
 }
 
@@ -42,7 +45,12 @@ export function installsOf(format: Format, target: GuideTarget & { package: Inst
     const { client, configure, logIn, install, installOnce } = guide
     if (install === undefined) return []
     const steps = [target.isPublic ? undefined : logIn, ...(installOnce ? [installOnce] : [configure, install])]
-    return [{ client, text: steps.flatMap((lines) => (lines ? [blockOf(lines).text] : [])).join('\n') }]
+    return [
+      {
+        client,
+        text: steps.flatMap((lines) => (lines ? [blockOf(onPlatform(lines, target.platform)).text] : [])).join('\n'),
+      },
+    ]
   })
 }
 
@@ -75,6 +83,12 @@ export function blocksOf(guides: readonly ClientGuide[]): GuideBlock[] {
   return blocks
 }
 
+function onPlatform(lines: ClientLines, platform: string | undefined): ClientLines {
+  if (platform !== 'win32') return lines
+  if (lines.file !== undefined) return { ...lines, file: windowsFileName(lines.file) }
+  return { ...lines, code: inPowerShell(lines.code) ?? `${ONLY_POSIX}\n${lines.code}` }
+}
+
 function blockOf({ code, file }: ClientLines, client?: string, purpose?: string, ciToken?: string): GuideBlock {
   const variable = file && ciToken && code.includes(TOKEN) ? ` (in CI: ${ciToken})` : ''
   const comment = [client, purpose, file].filter(Boolean).join(': ') + variable
@@ -92,5 +106,10 @@ function withVariable({
   ciToken = SHELL_TOKEN,
 }: ClientGuide): ClientLines | undefined {
   const lines = [configure, logIn, publish, install].find((step) => step?.code.includes(TOKEN))
-  return lines && { ...lines, title: TITLES.ci, code: lines.code.replaceAll(TOKEN, ciToken) }
+  if (!lines) return undefined
+  // A shell expands no variable between single quotation marks.
+  const opened = (text: string): string => text.replaceAll(TOKEN, `'"${TOKEN}"'`)
+  const code =
+    lines.file === undefined && ciToken === SHELL_TOKEN ? lines.code.replace(/'[^'\n]*'/g, opened) : lines.code
+  return { ...lines, title: TITLES.ci, code: code.replaceAll(TOKEN, ciToken) }
 }

@@ -46,7 +46,7 @@ const FILES = '500'
  * `prefersStored`: a public package opens at its newest version that was downloaded here. `filesAfter`: where its files begin.
  */
 export async function openPackage(
-  { rest, params, query, hasAccounts }: PageContext,
+  { rest, params, query, hasAccounts, shell }: PageContext,
   name: string,
   asked?: string,
   { prefersStored = false, filesAfter }: { prefersStored?: boolean; filesAfter?: string | undefined } = {},
@@ -59,6 +59,7 @@ export async function openPackage(
         version,
         files_limit: FILES,
         files_after: filesAfter,
+        shell,
       })
       .catch(refusalOf)
   const wanted = await read(asked)

@@ -12,6 +12,7 @@ import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import type { PageContext } from '../page.js'
 import { releasesOfVersion } from '../releases/of-version.js'
+import { shellLinks } from '../shell-choice.js'
 import { buildsOfVersion } from './builds.js'
 import { downloadChart } from './downloads.js'
 import { glance } from './glance.js'
@@ -40,7 +41,7 @@ export async function overviewTab(context: PageContext, open: OpenPackage): Prom
   const story = isImage(version) ? await imageSections(context, open) : await readme(context, version)
   const risk = version.facts.warning && html`<p class="notice">${clipped(version.facts.warning, 1000)}</p>`
   return html`${warning(version)}${risk}${await glance(context, open, verdict)}<div class="package">
-<div>${installs(version)}${await versionsInUse(context, open)}${story}</div>
+<div>${installs(context, version)}${await versionsInUse(context, open)}${story}</div>
 <div>${about(open)}${await downloads(context, version)}${await recentHistory(context, open)}${verdict && verdictSection(verdict)}${verdict?.state !== 'verified' && provenance(version)}${await releasesOfVersion(context, version)}${await buildsOfVersion(context, version)}${await versionSboms(context, version)}${await pluginFacts(context, version)}</div>
 </div>`
 }
@@ -69,13 +70,16 @@ async function readme({ rest, client }: PageContext, version: PackageVersion): P
   }
 }
 
-function installs({ installs: commands, installs_from: source, repository }: PackageVersion): Content {
+function installs(
+  context: PageContext,
+  { installs: commands, installs_from: source, repository }: PackageVersion,
+): Content {
   if (commands.length === 0) return undefined
   const clients = commands.map(({ client, text }) => ({
     client,
     content: copyableLines(text, `Install with ${client}`),
   }))
-  return html`<section class="install" aria-label="Install">${clientTabs(clients)}
+  return html`<section class="install" aria-label="Install">${clientTabs(clients)}${shellLinks(context)}
 <p class="note">${source !== repository && html`From <a href="${address.repository(source)}">${source}</a>, which has this package and looks for its dependencies, too. `}<a href="${address.repository(source)}/connect">Connect a client, or get a token</a></p></section>`
 }
 

@@ -18,6 +18,11 @@ import type { ReadOptions } from './read-options.js'
 
 type Versioning = z.output<typeof formatShape>['versioning']
 
+export const shellParameter = z
+  .enum(['posix', 'powershell'])
+  .optional()
+  .meta({ description: 'With powershell, the lines and paths are those for Windows. Default: posix' })
+
 export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'metadata' | 'members'>) {
   const { formats, gate, metadata } = parts
   return endpoint({
@@ -26,11 +31,17 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
     path: '/api/v1/repositories/{key}/guide',
     summary: 'Lines that point each client at the repository, and the files that can be uploaded without one',
     access: { repository: 'see' },
-    query: z.object({ site: clientUrl.optional().meta({ description: 'The URL of a node, to write the lines for' }) }),
+    query: z.object({
+      site: clientUrl.optional().meta({ description: 'The URL of a node, to write the lines for' }),
+      shell: shellParameter,
+    }),
     reply: guideShape,
     handle: async ({ repository, principal, request, query }) => {
       const format = formats.find(({ name }) => name === repository.format)
-      const target = { ...targetOf(repository, principal, request), mirroredSite: mirroredSiteOf(repository, formats) }
+      const target = {
+        ...targetOf(repository, principal, request, query.shell),
+        mirroredSite: mirroredSiteOf(repository, formats),
+      }
       if (query.site) target.base = repositoryUrl(query.site, repository.key)
       const receiver = publishMemberOf(repository, (key) => metadata.repository(key)) ?? repository
       const takesFiles = receiver.type === 'local' && gate.allowedPrefixes(principal, receiver, ['write']).length > 0
@@ -39,10 +50,12 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
         token_placeholder: TOKEN,
         clients: (format ? guidesOf(format, target) : []).map((guide) => ({
           client: guide.client,
-          steps: stepsOf(guide, receiver.type === 'local' && !receiver.snapshot).map(({ file = null, ...step }) => ({
-            ...step,
-            file,
-          })),
+          steps: stepsOf(guide, receiver.type === 'local' && !receiver.snapshot, target.platform).map(
+            ({ file = null, ...step }) => ({
+              ...step,
+              file,
+            }),
+          ),
         })),
         has_setup: format !== undefined && canConnect(format, target.mirroredSite),
         part_of: virtualOnes(parts, repository, principal).map(({ key }) => key),
@@ -53,7 +66,12 @@ export function guideEndpoint(parts: Pick<ReadOptions, 'formats' | 'gate' | 'met
 }
 
 /** The repository as the reader's clients reach it. */
-export function targetOf(repository: RepositoryRecord, principal: Principal, request: HttpRequest): GuideTarget {
+export function targetOf(
+  repository: RepositoryRecord,
+  principal: Principal,
+  request: HttpRequest,
+  shell?: z.output<typeof shellParameter>,
+): GuideTarget {
   const base = repositoryUrl(siteUrl(request), repository.key)
   return {
     base,
@@ -61,6 +79,7 @@ export function targetOf(repository: RepositoryRecord, principal: Principal, req
     user: principal.user?.name ?? 'YOU',
     isPublic: repository.public,
     ...guideKindOf(repository),
+    ...(shell === 'powershell' && { platform: 'win32' }),
   }
 }
 

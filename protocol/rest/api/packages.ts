@@ -22,7 +22,7 @@ import { packageList, packageShape, type versionFileShape, versionList, versionS
 import { after, limit } from '../shapes/page.js'
 import { endpoint } from './endpoint.js'
 import { factsJson } from './facts.js'
-import { targetOf } from './guide.js'
+import { shellParameter, targetOf } from './guide.js'
 import { installSource } from './install-source.js'
 import { provenanceOf } from './provenance.js'
 import type { ReadOptions } from './read-options.js'
@@ -158,6 +158,7 @@ export function packageEndpoints(reads: ReadOptions) {
         version: z.string().min(1).max(512).optional().meta({ description: 'Or a tag. Default: the newest version' }),
         files_limit: z.coerce.number().int().min(1).max(20_000).optional().meta({ description: 'Default: all files' }),
         files_after: z.string().max(4096).optional().meta({ description: 'The `files_next` of an earlier reply' }),
+        shell: shellParameter,
       }),
       reply: versionShape,
       handle: async ({ repository, principal, query, request }) => {
@@ -195,7 +196,7 @@ export function packageEndpoints(reads: ReadOptions) {
           ),
           ...(window.length > most && { files_next: listed.at(-1)?.path }),
           parts: await Promise.all(parts.map((part) => partOf(view, entry, part))),
-          installs: version.refusal ? [] : installs(view, version, targetOf(source, principal, request)),
+          installs: version.refusal ? [] : installs(view, version, targetOf(source, principal, request, query.shell)),
           installs_from: source.key,
         }
       },
