@@ -46,7 +46,7 @@ RUN rm -rf /usr/local/lib/node_modules /usr/local/include /opt/yarn* /usr/local/
  && install /opt/image/container-command /usr/local/bin/cairn \
  && install -d -o node -g node /data /backups \
  && node /opt/image/describe-image.mjs without-postgres
-ENV NODE_ENV=production CAIRN_HOST=0.0.0.0 CAIRN_PORT=8080 CAIRN_DATA=/data/part
+ENV NODE_ENV=production CAIRN_HOST=:: CAIRN_PORT=8080 CAIRN_DATA=/data/part
 WORKDIR /cairn
 # The user `node`. Kubernetes can tell only by a number that it is not root.
 USER 1000:1000

@@ -1,6 +1,7 @@
 /** Checks that ports are free before anything starts, so that the error can name the setting that changes the port. */
 
 import { createServer } from 'node:net'
+import { isWildcard } from '../protocol/http/address.js'
 import { inheritedSockets } from '../protocol/http/engine/inherited.js'
 import type { NodeSettings, PrimarySettings } from '../protocol/process/settings.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
@@ -25,12 +26,16 @@ export function portsOf(settings: PrimarySettings | NodeSettings): WantedPort[] 
 export async function requireFreePorts(ports: readonly WantedPort[]): Promise<void> {
   const inherited = inheritedSockets()
   for (const { host, port } of inherited)
-    if (!ports.some((wanted) => wanted.host === host && wanted.port === port))
+    if (!ports.some((wanted) => isSameHost(wanted.host, host) && wanted.port === port))
       throw new RegistryError(
         'invalid',
         `systemd listens on port ${port} of ${host}, but the settings name another address; make ListenStream of the socket unit agree with CAIRN_HOST and CAIRN_PORT`,
       )
   for (const wanted of ports) if (!inherited.some(({ port }) => port === wanted.port)) await tryPort(wanted)
+}
+
+function isSameHost(one: string, other: string): boolean {
+  return one === other || (isWildcard(one) && isWildcard(other))
 }
 
 function tryPort(wanted: WantedPort): Promise<void> {

@@ -1,11 +1,12 @@
 /** Parsers for the values of settings. Each kind describes the values that it accepts, for error messages and `cairn config`. */
 
-import { isIP, isIPv4 } from 'node:net'
+import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { isPlace } from '../../primary/storage/content/place.js'
+import { bracketed, isLinkLocal, isWildcard, normalizeAddress, unbracketed } from '../../protocol/http/address.js'
 import type { EngineSetting } from '../../protocol/http/engine/choice.js'
 import { prefixOf } from '../../protocol/http/forwarded.js'
-import type { Bandwidth, LogLevel, SecondFactorDemand } from '../../protocol/process/settings.js'
+import type { Bandwidth, LogLevel, MeshAddress, SecondFactorDemand } from '../../protocol/process/settings.js'
 import { keepIn } from '../../protocol/rest/resources/backup-settings.js'
 import { bytesIn } from '../../protocol/runtime/amount.js'
 
@@ -35,13 +36,24 @@ export const files: Kind<string[]> = {
   parse: (given, context) => list(given, (entry) => file.parse(entry, context)),
 }
 
-export const host: Kind<string> = {
-  takes: 'an address to listen on, such as 127.0.0.1 or 0.0.0.0',
-  parse: (given) =>
-    isIP(given) > 0 || /^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/.test(given) ? given : undefined,
+export const ipAddress: Kind<string> = {
+  takes: 'an IP address, such as 10.0.0.7, or :: for all',
+  parse: (given) => (isIP(unbracketed(given)) === 0 ? undefined : normalizeAddress(given)),
 }
 
-export const ipv4: Kind<string> = { takes: 'an IPv4 address', parse: (given) => (isIPv4(given) ? given : undefined) }
+export const host: Kind<string> = {
+  takes: 'an address to listen on, such as 127.0.0.1, or :: for all',
+  parse: (given, context) =>
+    given.includes('%') && isIP(given) > 0
+      ? given
+      : (ipAddress.parse(given, context) ??
+        (/^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/.test(given) ? given : undefined)),
+}
+
+export const meshAddresses: Kind<MeshAddress[]> = {
+  takes: 'hosts with or without a port, such as 10.0.0.7, [fd00::7]:17000 or :17000, separated by commas',
+  parse: (given) => list(given, meshAddress),
+}
 
 export const port: Kind<number> = {
   takes: 'a port from 0 (any free one) to 65535',
@@ -180,7 +192,10 @@ export const noProxy: Kind<string[]> = {
 
 export const fleetHost: Kind<string> = {
   takes: 'a host name or address, with a port if it differs',
-  parse: (given) => (/^(https:\/\/)?[A-Za-z0-9.:[\]-]{1,255}\/?$/.test(given) ? given : undefined),
+  parse: (given) => {
+    const address = /^(?:https:\/\/)?([A-Za-z0-9.:[\]-]{1,255})\/?$/.exec(given)?.[1]
+    return address !== undefined && URL.canParse(`https://${bracketed(address)}`) ? given : undefined
+  },
 }
 
 export const password: Kind<string> = {
@@ -201,11 +216,21 @@ function whole(given: string, most: number): number | undefined {
   return /^\d{1,10}$/.test(given) && Number(given) <= most ? Number(given) : undefined
 }
 
-function list(given: string, parse: (entry: string) => string | undefined): string[] | undefined {
+function list<T>(given: string, parse: (entry: string) => T | undefined): T[] | undefined {
   const entries = given.split(',').map((entry) => entry.trim())
   const parsed = entries.filter((entry) => entry !== '').map(parse)
   const valid = parsed.filter((entry) => entry !== undefined)
   return valid.length === parsed.length ? valid : undefined
+}
+
+function meshAddress(entry: string): MeshAddress | undefined {
+  const [, named, digits] = /^(\[.*\]|[^:]*)(?::(\d+))?$/.exec(bracketed(entry)) ?? []
+  const port = digits === undefined ? undefined : whole(digits, 65_535) || undefined
+  if (named === undefined || (digits !== undefined && port === undefined)) return undefined
+  if (named === '') return { host: undefined, port }
+  const isName = HOST.test(named) && !/^\*|^[\d.]+$/.test(named)
+  const host = normalizeAddress(named) ?? (isName ? named.toLowerCase() : undefined)
+  return host === undefined || isWildcard(host) || isLinkLocal(host) ? undefined : { host, port }
 }
 
 function registry(entry: string): string | undefined {

@@ -1,7 +1,9 @@
 /** Builds the settings of a primary and of a node from the resolved values, with the defaults that depend on other settings. */
 
-import { isIPv4 } from 'node:net'
+import { isIP } from 'node:net'
 import { fleetAddress } from '../../primary/fleet/address.js'
+import { isLoopback } from '../../protocol/http/address.js'
+import { listeningHost } from '../../protocol/http/own-addresses.js'
 import type { RateLimits } from '../../protocol/http/rate-limit.js'
 import type { TlsFiles } from '../../protocol/http/tls-files.js'
 import type { NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/process/settings.js'
@@ -21,7 +23,7 @@ export function primarySettings(values: SettingValues): PrimarySettings {
     ...values,
     ...servedBy(values),
     fleetPort: values.fleetPort ?? fleetPortOf(port),
-    fleetHost: values.fleetHost ?? values.host,
+    fleetHost: listeningHost(values.fleetHost ?? values.host),
     tokens: { days: Math.max(1, Math.min(tokenDays, mostDays ?? tokenDays)), mostDays },
     backups: backup === undefined ? undefined : { place: backup, keep: backupKeep, alarmHours: backupAlarmHours },
     backupOverrides: {
@@ -48,8 +50,14 @@ export function primarySettings(values: SettingValues): PrimarySettings {
 }
 
 export function nodeSettings(values: SettingValues): NodeSettings {
-  const meshHost = values.meshHost ?? meshHostOf(values.host)
-  const mdns = values.mdns ?? !meshHost.startsWith('127.')
+  const meshHost = listeningHost(values.meshHost ?? meshHostOf(values.host))
+  if (values.meshAnnounce?.length && values.meshPort === 0)
+    throw usageError('CAIRN_MESH_ANNOUNCE needs a fixed port in CAIRN_MESH_PORT')
+  if (values.meshAnnounce?.length && isLoopback(meshHost))
+    throw usageError(
+      'CAIRN_MESH_ANNOUNCE needs a mesh that other machines can reach: set CAIRN_HOST or CAIRN_MESH_HOST',
+    )
+  const mdns = values.mdns ?? !isLoopback(meshHost)
   return { ...values, ...servedBy(values), meshHost, mdns, sharedJoin: sharedJoinOf(values) }
 }
 
@@ -60,9 +68,9 @@ function sharedJoinOf({ joinSecret: secret, fleetUrl, join }: SettingValues): Sh
   return { secret, url: `https://${fleetAddress({ fleetHost: fleetUrl, fleetPort: DEFAULT_FLEET_PORT }, fleetUrl)}` }
 }
 
-function servedBy(values: SettingValues): { tls: TlsFiles | undefined; rates: RateLimits } {
+function servedBy(values: SettingValues): { host: string; tls: TlsFiles | undefined; rates: RateLimits } {
   const { loginsPerMinute: logins, apiPerMinute: api, downloadsPerMinute: downloads } = values
-  return { tls: tlsOf(values), rates: { logins, api, downloads } }
+  return { host: listeningHost(values.host), tls: tlsOf(values), rates: { logins, api, downloads } }
 }
 
 /** Throws `invalid` for a certificate without its key, or the reverse. */
@@ -78,8 +86,8 @@ export function fleetPortOf(port: number): number {
   return port + FLEET_PORT_OFFSET <= MAX_PORT ? port + FLEET_PORT_OFFSET : port - FLEET_PORT_OFFSET
 }
 
-/** The mesh uses IPv4 only. */
+/** The mesh cannot listen on a name. */
 function meshHostOf(host: string): string {
-  if (isIPv4(host)) return host
-  return host === 'localhost' || host === '::1' ? '127.0.0.1' : '0.0.0.0'
+  if (isIP(host) !== 0) return host
+  return host === 'localhost' ? '127.0.0.1' : '0.0.0.0'
 }

@@ -37,7 +37,9 @@ export const SETTINGS = {
     { up: './data', primary: './data/primary', node: './data/node-1' },
     { help: 'Directory for all data' },
   ),
-  host: setting(kinds.host, SERVERS, '127.0.0.1', { help: 'Address that HTTP listens on' }),
+  host: setting(kinds.host, SERVERS, '127.0.0.1', {
+    help: 'Address that HTTP listens on; :: for all, of IPv4 and IPv6',
+  }),
   port: setting(
     kinds.port,
     SERVERS,
@@ -201,8 +203,11 @@ export const SETTINGS = {
   }),
   name: optional(kinds.text, ['node'], 'as its join token says', { help: 'Name of the node' }),
   cacheBytes: setting(kinds.bytes, ['up', 'node'], '10GiB', { help: 'Disk space for cached blobs' }),
-  meshHost: optional(kinds.ipv4, ['up', 'node'], 'as host', { help: 'Address that the mesh listens on' }),
+  meshHost: optional(kinds.ipAddress, ['up', 'node'], 'as host', { help: 'Address that the mesh listens on' }),
   meshPort: setting(kinds.port, ['node'], '0', { help: 'Port that the mesh listens on' }),
+  meshAnnounce: optional(kinds.meshAddresses, ['node'], 'its own addresses, and the hosts of its public URLs', {
+    help: 'Host and port at which other nodes reach the mesh port from outside a container or a NAT',
+  }),
   bulkPort: setting(kinds.port, ['node'], '0', {
     help: 'TLS port that other nodes fetch blobs from, besides the mesh port',
   }),

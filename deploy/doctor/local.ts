@@ -2,13 +2,14 @@
 
 import { createHash, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { Agent, fetch as undiciFetch } from 'undici'
 import { stoppedNodeChecks } from '../../node/membership/stopped.js'
 import { FEATURES } from '../../primary/features.js'
 import { PRIMARY_DISK } from '../../primary/storage/checks.js'
 import { pinned } from '../../protocol/contract/trust/pinned.js'
+import { bracketed } from '../../protocol/http/address.js'
+import { localHost } from '../../protocol/http/own-addresses.js'
 import { type DoctorChecks, examine, failedWith, failure, ok } from '../../protocol/process/doctor/examine.js'
 import { checkCertificate, checkDisk } from '../../protocol/process/doctor/machine.js'
 import { NODE_DISK } from '../../protocol/process/doctor/node-health.js'
@@ -61,8 +62,7 @@ export async function examineLocal(local: LocalPart, terminal: Terminal, isServi
  * key is pinned.
  */
 async function clientOf({ data, host, port, tls }: PartSettings, terminal: Terminal): Promise<Client> {
-  const address = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host
-  const url = `${tls ? 'https' : 'http'}://${isIPv6(address) ? `[${address}]` : address}:${port}`
+  const url = `${tls ? 'https' : 'http'}://${bracketed(localHost(host))}:${port}`
   const own = await readFile(join(data, LOCAL_TOKEN_FILE), 'utf8').catch(() => undefined)
   const token = own?.trim() ?? (await registryFor({ url }, terminal)).token
   const pin = tls && (await pinOf(tls.certFile).catch(() => undefined))

@@ -8,6 +8,8 @@
  */
 
 import { join } from 'node:path'
+import { bracketed } from '../../protocol/http/address.js'
+import { localHost } from '../../protocol/http/own-addresses.js'
 import { fleetPortOf } from '../config/parts.js'
 import {
   optionOf,
@@ -101,7 +103,7 @@ function planned(input: PlanInput, { part, name, dir, port, ports, typed }: Draf
     port,
     ports,
     log: join(dir, 'logs', `${name}.log`),
-    url: `http://${reachable(input.values.host)}:${port}`,
+    url: `http://${bracketed(localHost(input.values.host))}:${port}`,
     args: [part, ...own, ...passedOn(part, input.options)],
     environment: environmentOf(part, input.environment),
   }
@@ -128,11 +130,4 @@ function keysOf(part: ProgramPart): SettingKey[] {
   return (Object.keys(SETTINGS) as SettingKey[]).filter((key) =>
     (SETTINGS[key].parts as readonly ProgramPart[]).includes(part),
   )
-}
-
-/** The loopback address stands for one that means "all interfaces". */
-function reachable(host: string): string {
-  if (host === '0.0.0.0') return '127.0.0.1'
-  if (host === '::') return '[::1]'
-  return host.includes(':') ? `[${host}]` : host
 }

@@ -56,6 +56,7 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
     // The list is complete: it contains every peer that the primary heard from lately.
     mesh.introduce(reply.peers, true)
     parts.census.known = reply.peers
+    parts.census.seenAt = reply.seenAt
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return

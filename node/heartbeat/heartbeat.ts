@@ -39,6 +39,8 @@ const replySchema = z.object({
   ),
   /** Names this list of peers. The primary leaves the list out if the node sends its tag. Older primaries have no tags. */
   peersTag: z.string().max(64).optional(),
+  /** The address that the heartbeat came from. Older primaries do not tell. */
+  seenAt: z.string().max(64).optional(),
   policies: z.array(syncPolicySchema),
   repositories: z.array(z.string()),
   syncRequestedAt: z.string().optional(),

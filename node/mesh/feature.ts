@@ -5,7 +5,9 @@ import { errorFields } from '../../protocol/process/observe/log.js'
 import type { Registry } from '../../protocol/registry/serving/registry.js'
 import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import { type NodeProcessParts, nodeFeature } from '../feature.js'
+import { announcedAddresses, publishedBulkPort } from './announced.js'
 import { BandwidthLimits } from './bandwidth-limits.js'
+import { listenMultiaddrs } from './connections/multiaddrs.js'
 import { Mesh } from './mesh.js'
 import { NeighbourCensus } from './neighbour-census.js'
 import { reportedLinks } from './reported-links.js'
@@ -36,9 +38,13 @@ export const meshFeature = nodeFeature({
     )
     metrics.gauge('cairn_peers_refused', 'Peers that are refused for it now.', () => mesh.reputation.banned)
   },
-  health: ({ mesh, census }) => ({ peers: mesh.peers().length, site: census.site ?? null, neighbours: census.count() }),
+  health: ({ mesh, census }) => ({
+    peers: mesh.peers().length,
+    site: census.site ?? null,
+    neighbours: census.publicCount(),
+  }),
   status: ({ settings, mesh, census }) => ({
-    addresses: mesh.addresses.map((address) => address.replace(/\/p2p\/[^/]+$/, '')),
+    addresses: announcedAddresses(settings, mesh.addresses, census.seenAt),
     peers: mesh.members().length,
     neighbours: census.count(),
     links: reportedLinks(mesh, settings),
@@ -66,8 +72,8 @@ function openMesh({ settings, own, state, keyring, logTime, log }: MeshNeeds): M
     certificate: () => own.current.certificate,
     logTime,
     revoked: (certificate) => state.access('node', certificate.sub)?.revoked === true,
-    listen: [`/ip4/${settings.meshHost}/tcp/${settings.meshPort}`],
-    bulk: { host: settings.meshHost, port: settings.bulkPort },
+    listen: listenMultiaddrs(settings.meshHost, settings.meshPort),
+    bulk: { host: settings.meshHost, port: settings.bulkPort, publishedPort: publishedBulkPort(settings) },
     mdns: settings.mdns,
     site: settings.site,
     region: settings.region,

@@ -14,14 +14,16 @@ import {
   verifyCertificate,
 } from '../../protocol/contract/trust/certificate.js'
 import { EXCHANGE } from '../../protocol/contract/wire/peer.js'
+import type { FailedDial } from '../../protocol/process/doctor/dial-failures.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { wallClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { lru } from '../../protocol/runtime/lru.js'
 import { patientClock } from '../../protocol/runtime/patient-clock.js'
-import { BulkChannels } from './connections/channels.js'
+import { BulkChannels, type BulkChannelsParts } from './connections/channels.js'
 import { Dialer, type PeerAddresses } from './connections/dialer.js'
+import { DirectDials } from './connections/direct-dials.js'
 import {
   type GossipHandler,
   gossipOptions,
@@ -32,6 +34,8 @@ import {
 } from './connections/gossip.js'
 import { DIAL_MS, dialTargets, type MeshNode, newMeshNode, peerStoreSweep } from './connections/libp2p.js'
 import { type NodeLocation, PeerLocations } from './connections/locations.js'
+import { tcpAddressOf } from './connections/multiaddrs.js'
+import { discoverByMulticast } from './connections/multicast.js'
 import { pingConnections } from './connections/ping.js'
 import { directAddresses, relayedAddresses, relayForPeers } from './connections/relay.js'
 import { paceRelay, type RelayLimits } from './connections/relay-pace.js'
@@ -80,7 +84,7 @@ export interface MeshOptions extends NodeLocation {
   /** Multiaddrs to announce to others instead of those that the node listens on. */
   announce?: string[]
   /** Address for bulk channels. If undefined, libp2p carries everything. */
-  bulk?: { host: string; port: number }
+  bulk?: Pick<BulkChannelsParts, 'host' | 'port' | 'publishedPort'>
   /** Discover peers on the local network by multicast. */
   mdns?: boolean
   /** The node dials no further peers at this many connections, and accepts twice as many. Default 64; 1,024 for a hub. */
@@ -123,6 +127,12 @@ export class Mesh {
   readonly #joinListeners = new Set<(member: ConnectedPeer) => void>()
   readonly #nearListeners = new Set<(peer: string) => void>()
   readonly #leaveListeners = new Set<(member: ConnectedPeer) => void>()
+  readonly #direct = new DirectDials((peer, address, signal) =>
+    this.#running().dial(dialTargets(peer, [address]), { signal }),
+  )
+  readonly #stop = new AbortController()
+  #isDiallingRelayed = false
+  #endMulticast: (() => Promise<void>) | undefined
   #gossipHandler: GossipHandler = () => 'ignore'
   #node: MeshNode | undefined
   #channels: BulkChannels | undefined
@@ -201,12 +211,20 @@ export class Mesh {
     await this.#channels?.start()
     await node.start()
     node.services.gossip.subscribe(this.#topic)
+    if (this.#options.mdns)
+      this.#endMulticast = discoverByMulticast({
+        fleet: this.#options.keyring.fleet,
+        addresses: () => this.addresses,
+        onFound: (found) => this.#members.has(found.peer) || this.#dialer?.found(found),
+      })
     this.#review = setInterval(() => this.review(), REVIEW_MS)
     this.#review.unref()
   }
 
   async close(): Promise<void> {
     clearInterval(this.#review)
+    this.#stop.abort()
+    await this.#endMulticast?.()
     await this.#dialer?.close()
     await this.#channels?.close()
     await this.#requests.close()
@@ -285,6 +303,11 @@ export class Mesh {
   /** True if the peer is connected only through another node, which has to relay every byte. */
   isRelayed(peer: string): boolean {
     return this.#relayed.has(peer)
+  }
+
+  /** Why this node could not dial the peer directly, at its last attempt. */
+  failedDials(peer: string): FailedDial[] {
+    return this.#direct.failuresOf(peer)
   }
 
   /** The returned function removes the listener. */
@@ -371,14 +394,16 @@ export class Mesh {
   async #dialRelayed(): Promise<void> {
     const relayed = [...this.#relayed]
     const peer = relayed[Math.floor((this.#options.random ?? Math.random)() * relayed.length)]
-    if (peer === undefined) return
+    if (peer === undefined || this.#isDiallingRelayed) return
+    this.#isDiallingRelayed = true
     try {
-      const node = this.#running()
-      const { addresses } = await node.peerStore.get(peerIdFromString(peer))
-      const direct = directAddresses(addresses.map((address) => address.multiaddr))
-      if (direct.length > 0) await node.dial(dialTargets(peer, direct), { signal: deadline(DIAL_MS) })
+      const { addresses } = await this.#running().peerStore.get(peerIdFromString(peer))
+      const own = directAddresses(addresses.map((address) => address.multiaddr))
+      await this.#direct.dial(peer, [...(this.#dialer?.addressesOf(peer) ?? []), ...own], this.#stop.signal)
     } catch {
       // The peer still cannot be dialled, and the relayed connection remains.
+    } finally {
+      this.#isDiallingRelayed = false
     }
   }
 
@@ -394,17 +419,11 @@ export class Mesh {
   }
 
   #newNode(): Promise<MeshNode> {
-    const { seed, listen, announce, certificate, keyring } = this.#options
-    const multicast = {
-      fleet: keyring.fleet,
-      isConnected: (peer: string) => this.#members.has(peer),
-      onFound: (peer: PeerInfo) => this.#dialer?.found(addressesOf(peer)),
-    }
+    const { seed, listen, announce, certificate } = this.#options
     return newMeshNode({
       seed,
       listen: listen ?? ['/ip4/0.0.0.0/tcp/0'],
       announce,
-      mdns: this.#options.mdns ? multicast : undefined,
       connections: 2 * this.#maxConnections,
       judge: {
         certificate,
@@ -431,7 +450,7 @@ export class Mesh {
       isMember: (peer) => this.#members.has(peer),
       hostOf: (peer) => {
         const open = this.#connections(peer).find(({ status, direct }) => status === 'open' && direct)
-        return /^\/ip[46]\/([^/]+)/.exec(open?.remoteAddr.toString() ?? '')?.[1]
+        return tcpAddressOf(open?.remoteAddr.toString() ?? '')?.host
       },
       ask: async (peer, payload, signal) =>
         collect(
@@ -453,7 +472,7 @@ export class Mesh {
       connected: () => new Set(this.#members.keys()),
       allowed: (peer) => !this.reputation.isBanned(peer),
       dial: async ({ peer, addresses }, signal) => {
-        await node.dial(dialTargets(peer, addresses), { signal }).catch(async (error: unknown) => {
+        await this.#direct.dial(peer, addresses, signal).catch(async (error: unknown) => {
           const others = this.members().flatMap((member) => (this.isRelayed(member.peer) ? [] : [member.peer]))
           if (others.length === 0 || signal.aborted) throw error
           await node.dial(relayedAddresses(others, peer, random), { signal })
@@ -530,6 +549,7 @@ export class Mesh {
     this.#ids.delete(peer)
     this.#requests.forget(peer)
     this.#channels?.drop(peer)
+    this.#direct.forget(peer)
     this.#dialer?.changed(peer)
     if (member) for (const listener of this.#leaveListeners) listener(member)
   }

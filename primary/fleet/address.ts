@@ -1,5 +1,6 @@
 /** Host and port at which others reach the TLS port of a primary. */
 import { hostname } from 'node:os'
+import { bracketed, isWildcard } from '../../protocol/http/address.js'
 import type { PrimarySettings } from '../../protocol/process/settings.js'
 
 /** `named`: what a setting says, possibly without the port; undefined: the address on which the port listens, or this machine's name. */
@@ -8,9 +9,8 @@ export function fleetAddress(
   named: string | undefined,
 ): string {
   if (named !== undefined) {
-    const address = named.replace(/^https:\/\//, '').replace(/\/$/, '')
+    const address = bracketed(named.replace(/^https:\/\//, '').replace(/\/$/, ''))
     return /:\d+$/.test(address) ? address : `${address}:${fleetPort}`
   }
-  const isAny = fleetHost === '0.0.0.0' || fleetHost === '::'
-  return `${isAny ? hostname() : fleetHost}:${fleetPort}`
+  return `${isWildcard(fleetHost) ? hostname() : bracketed(fleetHost)}:${fleetPort}`
 }

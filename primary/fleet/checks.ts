@@ -111,7 +111,8 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
   // An older node tells only how many peers it has anywhere.
   const others = () => online.filter((one) => site === undefined || one.heartbeat?.site === site).length - 1
   const counts = neighbours ?? { known: others(), connected: peers, relayed: 0 }
-  return hubProblem(name, counts, page) ?? neighbourProblem(name, site, counts, page)
+  const other = online.find((one) => one.id === neighbours?.undialled?.node)?.name
+  return hubProblem(name, counts, page) ?? neighbourProblem(name, site, counts, page, other)
 }
 
 function syncProblemsOf({ id, name, state, heartbeat, unmatchedGlobs }: NodeView): Diagnosis[] {

@@ -348,6 +348,7 @@ export class Fleet {
     return json({
       peers: peersTag === knownTag ? undefined : peers,
       peersTag,
+      seenAt: request.remote,
       logNumber: status.position.number < metadata.head.number ? metadata.head.number : undefined,
       everyMs: members.pauseMs(status),
       policies: policies.map((policy) => policyFor(capabilityOf(status), policy)),

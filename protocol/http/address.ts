@@ -55,6 +55,39 @@ export function normalizeAddress(text: string): string | undefined {
   return isIP(withoutPort) === 4 ? withoutPort : undefined
 }
 
+export function isLoopback(address: string): boolean {
+  return address === '::1' || (isIP(address) === 4 && address.startsWith('127.'))
+}
+
+export function isLinkLocal(address: string): boolean {
+  return isIP(address) !== 0 && /^(?:169\.254\.|fe[89ab][0-9a-f]:)/i.test(address)
+}
+
+/** True if a server that listens on this host listens on all addresses. */
+export function isWildcard(host: string): boolean {
+  return host === '' || host === '0.0.0.0' || host === '::'
+}
+
+/** A host as it is written in a URL. */
+export function bracketed(host: string): string {
+  return isIP(host) === 6 ? `[${host}]` : host
+}
+
+export function unbracketed(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1')
+}
+
+/**
+ * What limits by address count. An IPv6 machine can take any address of its /64, so that network counts as one client, like an office
+ * behind one IPv4 address. The addresses of NAT64 stand for IPv4 clients, and count singly.
+ */
+export function clientNetwork(address: string): string {
+  if (!address.includes(':') || address.startsWith('64:ff9b:')) return address
+  const [head = [], tail = []] = address.split('::').map((half) => half.split(':').filter(Boolean))
+  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => '0')
+  return `${[...head, ...zeros, ...tail].slice(0, 4).join(':')}::/64`
+}
+
 function unmapped(address: string): string {
   const mapped = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/.exec(address)
   if (mapped === null) return address

@@ -3,10 +3,11 @@
  * or that this process knows to be its own; an unknown name never appears in a reply.
  */
 import { isIP } from 'node:net'
-import { hostname, networkInterfaces } from 'node:os'
+import { hostname } from 'node:os'
 import { RegistryError } from '../runtime/errors.js'
-import { normalizeAddress } from './address.js'
+import { bracketed, isLoopback, isWildcard, normalizeAddress } from './address.js'
 import { prefixOf } from './forwarded.js'
+import { ownAddresses } from './own-addresses.js'
 
 export interface OriginOptions {
   /** `http://host[:port]`, optionally with the path prefix below which a proxy serves the registry. */
@@ -150,24 +151,10 @@ export function isLocalOrigin(origin: string): boolean {
   return name === 'localhost' || isLoopback(normalizeAddress(name) ?? '')
 }
 
-function isLoopback(address: string): boolean {
-  return address === '::1' || (isIP(address) === 4 && address.startsWith('127.'))
-}
-
-function isWildcard(host: string): boolean {
-  return host === '' || host === '0.0.0.0' || host === '::'
-}
-
 function onThisMachine(address: string): boolean {
-  return Object.values(networkInterfaces()).some((list) =>
-    list?.some((each) => normalizeAddress(each.address) === address),
-  )
+  return ownAddresses().some((own) => normalizeAddress(own) === address)
 }
 
 function reachable(host: string): string {
   return isWildcard(host) ? 'localhost' : host
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') ? `[${host}]` : host
 }

@@ -7,6 +7,7 @@
 import type { LRUCache } from 'lru-cache'
 import { RegistryError } from '../runtime/errors.js'
 import { lru } from '../runtime/lru.js'
+import { clientNetwork } from './address.js'
 import { isConsolePath } from './path.js'
 import type { Reply } from './reply.js'
 import type { HttpRequest } from './request.js'
@@ -74,7 +75,7 @@ function kindOf({ method, path }: HttpRequest): keyof RateLimits | undefined {
 function clientOf(request: HttpRequest, kind: keyof RateLimits, { userOf }: RateOptions): string {
   const authorization = kind === 'logins' ? undefined : request.headers.get('authorization')
   const user = authorization === undefined ? undefined : userOf(authorization)
-  return user === undefined ? `at ${request.remote}` : `of ${user}`
+  return user === undefined ? `at ${clientNetwork(request.remote)}` : `of ${user}`
 }
 
 function windowOf(windows: LRUCache<string, Window>, key: string, limit: number, now: number): Window {

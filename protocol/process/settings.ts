@@ -169,6 +169,14 @@ export interface SharedJoin {
   secret: string
 }
 
+/** Where other nodes reach a node's mesh from outside its container or NAT. */
+export interface MeshAddress {
+  /** undefined: the hosts that the node would name by itself. */
+  host: string | undefined
+  /** undefined: the port that the mesh listens on. */
+  port: number | undefined
+}
+
 export interface NodeSettings extends PartSettings {
   /** The node's name in the fleet; undefined: the name that its join token was made for. */
   name: string | undefined
@@ -181,6 +189,7 @@ export interface NodeSettings extends PartSettings {
   meshHost: string
   /** 0: any free port. */
   meshPort: number
+  meshAnnounce?: MeshAddress[] | undefined
   /** 0: any free port. */
   bulkPort: number
   /** Name of the site where the node is; undefined: peers with a short round-trip time count as nearby. */

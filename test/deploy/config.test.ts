@@ -178,8 +178,12 @@ describe('values of settings', () => {
     ['trustedProxies', 'everyone', undefined],
     ['databaseUrl', 'postgres://u:p@h:5432/d', 'postgres://u:p@h:5432/d'],
     ['databaseUrl', 'mysql://h/d', undefined],
-    ['meshHost', '::1', undefined],
+    ['meshHost', 'FD00:0::7', 'fd00::7'],
+    ['meshHost', 'node.example', undefined],
+    ['fleetUrl', 'fd00::1', 'fd00::1'],
+    ['fleetUrl', 'primary.example:99999', undefined],
     ['host', '::', '::'],
+    ['host', '[::1]', '::1'],
     ['host', 'bad host', undefined],
     ['adminPassword', '        ', undefined],
   ]
@@ -238,11 +242,12 @@ describe('settings of a primary and a node', () => {
       const { meshHost, mdns } = nodeSettings(resolve('node', { options: { host } }).values)
       return [meshHost, mdns]
     }
-    assert.deepEqual(['127.0.0.1', 'localhost', '10.1.2.3', '::'].map(at), [
+    assert.deepEqual(['127.0.0.1', 'localhost', '10.1.2.3', '::1', 'fd00::7'].map(at), [
       ['127.0.0.1', false],
       ['127.0.0.1', false],
       ['10.1.2.3', true],
-      ['0.0.0.0', true],
+      ['::1', false],
+      ['fd00::7', true],
     ])
   })
 })

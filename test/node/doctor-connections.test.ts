@@ -12,7 +12,14 @@ import { examine } from '../../protocol/process/doctor/examine.js'
 import { nodeHealthChecks } from '../../protocol/process/doctor/node-health.js'
 import { finds } from '../operating/doctor-run.js'
 
-const ALONE = { self: 'self', member: () => undefined, isRelayed: () => false, isTopLevel: () => true, hubs: () => [] }
+const ALONE = {
+  failedDials: () => [],
+  self: 'self',
+  member: () => undefined,
+  isRelayed: () => false,
+  isTopLevel: () => true,
+  hubs: () => [],
+}
 
 const atNode = async (health: object) => ({
   findings: await examine(nodeHealthChecks({ primary: 'reachable', peers: 0, ...health }, undefined)),

@@ -4,8 +4,9 @@
  * leave. The node that needs bytes opens the connection, on its first request: in Node.js the side that connected spends half as much
  * work on receiving (framed-socket.ts). The connection still serves both directions, for the case that one side cannot be dialled.
  *
- *     channel   JSON {"port","dial"?}     a request on the peer protocol: my port; with "dial", the peer connects to me there
- *               → JSON {"port"}           the port of the peer that answers
+ *     channel   JSON {"port","published"?,"dial"?}   a request on the peer protocol: my port, and its number outside my container;
+ *                                                    with "dial", the peer connects to me there
+ *               → JSON {"port","published"?}         the port of the peer that answers
  */
 
 import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto'
@@ -35,6 +36,8 @@ export interface BulkChannelsParts extends Pick<BulkChannelParts, 'respond' | 'b
   host: string
   /** 0: any free port. */
   port: number
+  /** The number of that port outside this node's container, if it is another one. */
+  publishedPort?: number | undefined
   isMember: (peer: string) => boolean
   /** The peer's IP address, taken from its libp2p connection. */
   hostOf: (peer: string) => string | undefined
@@ -53,7 +56,9 @@ const OPEN_MS = 10_000
 const PATIENCE_MS = 300
 const [LEAST_MS, MOST_MS] = [15_000, 600_000]
 
-const request = z.object({ port: z.int().min(1).max(65_535), dial: z.boolean().optional() })
+const portNumber = z.int().min(1).max(65_535)
+const request = z.object({ port: portNumber, published: portNumber.optional(), dial: z.boolean().optional() })
+type BulkPorts = Omit<z.infer<typeof request>, 'dial'>
 
 interface Failure {
   count: number
@@ -126,12 +131,12 @@ export class BulkChannels {
   async answer(peer: string, payload: Buffer): Promise<Buffer> {
     const asked = request.safeParse(jsonIn(payload))
     if (!asked.success) throw new RegistryError('invalid', 'That is no request for a channel')
-    if (asked.data.dial && !this.#usable(peer)) await this.#dial(peer, asked.data.port)
-    return Buffer.from(JSON.stringify({ port: this.#port }))
+    if (asked.data.dial && !this.#usable(peer)) await this.#dialEither(peer, asked.data)
+    return Buffer.from(JSON.stringify(this.#ports))
   }
 
-  get #port(): number {
-    return (this.#server?.address() as AddressInfo | null)?.port ?? 0
+  get #ports(): BulkPorts {
+    return { port: (this.#server?.address() as AddressInfo | null)?.port ?? 0, published: this.#parts.publishedPort }
   }
 
   #usable(peer: string): BulkChannel | undefined {
@@ -160,18 +165,24 @@ export class BulkChannels {
 
   async #connect(peer: string): Promise<void> {
     const signal = deadlineBy(patientClock.after, OPEN_MS, this.#stop.signal)
-    const ask = async (dial: boolean): Promise<number> => {
-      const payload = Buffer.from(JSON.stringify({ port: this.#port, dial }))
-      return request.parse(jsonIn(await this.#parts.ask(peer, payload, signal))).port
+    const ask = async (dial: boolean): Promise<BulkPorts> => {
+      const payload = Buffer.from(JSON.stringify({ ...this.#ports, dial }))
+      return request.parse(jsonIn(await this.#parts.ask(peer, payload, signal)))
     }
-    const port = await ask(false)
+    const ports = await ask(false)
     try {
-      await this.#dial(peer, port)
+      await this.#dialEither(peer, ports)
     } catch (error) {
       if (this.#usable(peer)) throw error
       // The peer may be behind a NAT; then it can dial this node.
       await ask(true)
     }
+  }
+
+  /** This node does not know whether it is inside the peer's network of containers. */
+  async #dialEither(peer: string, { port, published }: BulkPorts): Promise<void> {
+    if (published === undefined) return this.#dial(peer, port)
+    await this.#dial(peer, published).catch(() => this.#dial(peer, port))
   }
 
   /** Throws `unavailable` if the connection fails or the other side is not the expected peer. */

@@ -113,6 +113,12 @@ export class Dialer {
     })
   }
 
+  /** The addresses at which the peer is dialled. */
+  addressesOf(peer: string): string[] {
+    const known = this.#known.get(peer)
+    return known ? [...known.announced, ...known.addresses] : []
+  }
+
   /** Stops dialling peers that are not in the list and do not answer. */
   forgetOthers(list: readonly PeerAddresses[]): void {
     const kept = new Set(list.map(({ peer }) => peer))
@@ -189,7 +195,7 @@ export class Dialer {
 
   #dial(peer: string, known: KnownPeer): void {
     const dial = this.#options
-      .dial({ peer, addresses: [...known.announced, ...known.addresses] }, this.#stop.signal)
+      .dial({ peer, addresses: this.addressesOf(peer) }, this.#stop.signal)
       .then(
         () => 0,
         () => known.failures + 1,

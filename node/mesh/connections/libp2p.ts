@@ -15,7 +15,6 @@ import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
 import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { privateKeyOf } from '../key.js'
 import { corkWrites } from './corking.js'
-import { type MulticastOptions, multicastDiscovery } from './multicast.js'
 import { speaksOther } from './negotiation.js'
 import { type CertificateExchange, SECURED, secured } from './secured.js'
 
@@ -30,8 +29,6 @@ export interface MeshNodeOptions {
   seed: Uint8Array
   listen: string[]
   announce: string[] | undefined
-  /** Discover peers of this fleet by multicast. */
-  mdns: MulticastOptions | undefined
   /** Maximum number of connections. */
   connections: number
   judge: CertificateExchange
@@ -88,7 +85,6 @@ export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
       reconnectRetries: 0,
     },
     connectionMonitor: { enabled: false },
-    peerDiscovery: options.mdns ? [multicastDiscovery(options.mdns)] : [],
     services: {
       identify: identify(),
       gossip: gossipsub(options.gossip),

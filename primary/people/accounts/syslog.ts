@@ -7,6 +7,7 @@ import { createSocket, type Socket as Datagrams } from 'node:dgram'
 import { connect, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { connect as connectTls } from 'node:tls'
+import { unbracketed } from '../../../protocol/http/address.js'
 import type { RecordedAuditRow } from './audit.js'
 
 export interface SyslogOptions {
@@ -46,7 +47,9 @@ export class Syslog {
   constructor(options: SyslogOptions) {
     this.#options = options
     if (options.url.protocol === 'udp:')
-      this.#datagrams = createSocket('udp4').on('error', (error) => this.#unreachable(error))
+      this.#datagrams = createSocket(options.url.hostname.startsWith('[') ? 'udp6' : 'udp4').on('error', (error) =>
+        this.#unreachable(error),
+      )
     this.#datagrams?.unref()
   }
 
@@ -56,7 +59,7 @@ export class Syslog {
     const message = format(row, this.#host)
     if (this.#datagrams) {
       const { hostname: host, port, protocol } = this.#options.url
-      this.#datagrams.send(message, Number(port) || (PORTS[protocol] ?? 0), host, (error) =>
+      this.#datagrams.send(message, Number(port) || (PORTS[protocol] ?? 0), unbracketed(host), (error) =>
         error ? this.#unreachable(error) : this.#recovered(),
       )
       return
@@ -106,7 +109,7 @@ export class Syslog {
     this.#connecting = true
     const { hostname: host, port: given, protocol } = this.#options.url
     const port = Number(given) || (PORTS[protocol] ?? 0)
-    const name = host.replace(/^\[(.*)\]$/, '$1')
+    const name = unbracketed(host)
     const wire =
       protocol === 'tls:' ? connectTls({ host: name, port, servername: name }) : connect({ host: name, port })
     wire.setTimeout(CONNECT_MS, () => wire.destroy(new Error('the syslog server does not answer')))

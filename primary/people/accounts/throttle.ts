@@ -3,6 +3,7 @@
  * buckets refill, and an address that has logged in to an account before is not affected by other clients' failures.
  */
 
+import { clientNetwork } from '../../../protocol/http/address.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 
@@ -47,7 +48,8 @@ export class Throttle {
    * Counts an attempt before it is made, so that parallel attempts count too. Call the returned function when the attempt
    * succeeded; it takes the count back. Throws `throttled`.
    */
-  attempt(account: string, address: string | undefined): () => void {
+  attempt(account: string, remote: string | undefined): () => void {
+    const address = remote && clientNetwork(remote)
     const pair = `${account}\0${address ?? ''}`
     const rates = this.#rates
     const keys: [string, Rate][] = []

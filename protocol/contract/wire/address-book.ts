@@ -10,6 +10,8 @@ export const addressBookSchema = z.object({
       site: z.string().optional(),
       /** The IP address that the node's heartbeats come from. It is left out unless they are recent and report no trouble. */
       remote: z.string().optional(),
+      /** Its own IPv6 addresses, by which clients recognise it even if its heartbeats come over IPv4. Left out with `remote`. */
+      own6: z.array(z.string()).optional(),
     }),
   ),
 })

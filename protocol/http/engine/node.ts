@@ -168,6 +168,9 @@ async function useCertificate(server: Http2SecureServer, { keyFile, certFile }: 
 
 async function opened(server: Server, host: string, port: number): Promise<void> {
   const inherited = inheritedSockets().find((socket) => socket.port === port)
+  // systemd's socket takes both families, but the setting asks for IPv4 alone.
+  if (inherited?.host === '::' && host === '0.0.0.0')
+    server.on('connection', (socket: Socket) => socket.remoteAddress?.startsWith('::ffff:') || socket.destroy())
   try {
     server.listen(inherited ? { fd: inherited.fd } : { host, port, exclusive: true })
     await once(server, 'listening')

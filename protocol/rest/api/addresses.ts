@@ -35,18 +35,19 @@ export function addressesEndpoint(parts: AddressParts) {
         return { key, records: [record, ...members.filter((member) => gate.sees(principal, member))] }
       })
       const book = await parts.addressBook()
-      const nodes = book.nodes.flatMap(({ id, urls, site = null, remote = '' }) => {
+      const nodes = book.nodes.flatMap(({ id, urls, site = null, remote = '', own6 = [] }) => {
         const node = metadata.access('node', id)
         if (!node || node.revoked) return []
         const lacking = wanted.filter(({ records }) => !records.every((one) => isWithinLimits(node.repositories, one)))
-        return { id, name: node.name, site, urls: wellFormed(urls), lacks: lacking.map(({ key }) => key), remote }
+        const lacks = lacking.map(({ key }) => key)
+        return { id, name: node.name, site, urls: wellFormed(urls), lacks, remote, own6 }
       })
       const near = inSameNetwork(
         request.remote,
         nodes.filter(({ lacks }) => lacks.length === 0),
       )
       const items = nodes.map((node): FleetMachine => {
-        const { remote: _, ...shown } = node
+        const { remote: _, own6: _own, ...shown } = node
         return { ...shown, is_primary: false, is_near: near.has(node) }
       })
       const primary = { id: null, name: 'primary', is_primary: true, site: null, lacks: [], is_near: false }
@@ -59,14 +60,19 @@ function wellFormed(urls: readonly string[]): string[] {
   return urls.filter((url) => clientUrl.safeParse(url).success)
 }
 
-/** The nodes in the narrowest network around an address that has any. */
-export function inSameNetwork<T extends { remote: string }>(address: string, nodes: readonly T[]): Set<T> {
+/** The nodes in the narrowest network around an address that has any. What the primary has seen counts before what a node says. */
+export function inSameNetwork<T extends { remote: string; own6?: string[] }>(
+  address: string,
+  nodes: readonly T[],
+): Set<T> {
   if (!isIPv4(address) && !isIPv6(address)) return new Set()
   const family = isIPv4(address) ? 'ipv4' : 'ipv6'
   for (const bits of PREFIXES[family]) {
     const network = new BlockList()
     network.addSubnet(address, bits, family)
-    const within = nodes.filter(({ remote }) => network.check(remote, family))
+    const seen = nodes.filter(({ remote }) => network.check(remote, family))
+    const within =
+      seen.length > 0 ? seen : nodes.filter(({ own6 = [] }) => own6.some((own) => network.check(own, family)))
     if (within.length > 0) return new Set(within)
   }
   return new Set()
