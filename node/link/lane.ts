@@ -194,7 +194,8 @@ export class Lane {
   #send(session: ClientHttp2Session, { method, path, headers, body }: LaneRequest): ClientHttp2Stream {
     const request = { origin: this.#url, method, path, headers: Object.entries(headers).flat() }
     requestEvents.create.publish({ request })
-    const fields: Record<string, string> = { ':method': method, ':path': path }
+    // Node 20 would write an IPv6 address without its brackets.
+    const fields: Record<string, string> = { ':method': method, ':authority': this.#url.host, ':path': path }
     for (let at = 0; at < request.headers.length; at += 2)
       fields[request.headers[at] ?? ''] = request.headers[at + 1] ?? ''
     const stream = session.request(fields, { endStream: body === undefined })

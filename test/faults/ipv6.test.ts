@@ -45,22 +45,22 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
   })
 
   it('cairn connect points npm at a node, and npm publishes and installs there', async () => {
-    await lan.administer('cairn repo create npm --format npm')
+    await lan.administer('cairn repo create js --format npm')
     const token = await lan.administer('cairn token create laptop')
     await lan.until(
       laptop,
-      `curl -H 'Authorization: Bearer ${token}' ${A}/api/v1/repositories ${B}/api/v1/repositories | grep -o '"key":"npm"' | wc -l`,
+      `curl -H 'Authorization: Bearer ${token}' ${A}/api/v1/repositories ${B}/api/v1/repositories | grep -o '"key":"js"' | wc -l`,
       '2',
     )
     const said = await on(
       laptop,
       `export CAIRN_TOKEN=${token} npm_config_update_notifier=false npm_config_audit=false
-       cairn connect --url http://[2001:db8::1]:8080 --client npm --yes >&2
+       cairn connect --url http://[2001:db8::1]:8080 --client npm --repository js --yes >&2
        mkdir hello app; cd hello; echo '{"name":"hello","version":"1.0.0"}' >package.json
        registry=$(npm config get registry); npm publish "--\${registry#http:}:_authToken=$CAIRN_TOKEN" >&2
        cd ../app; npm install hello >&2; cat package-lock.json`,
     )
-    assert.match(said, /"resolved": "http:\/\/\[2001:db8::1[01]\]:8081\/repository\/npm\/hello/)
+    assert.match(said, /"resolved": "http:\/\/\[2001:db8::1[01]\]:8081\/repository\/js\/hello/)
   })
 
   it('the doctor says that a node with IPv6 switched off has no family in common with the others', async () => {
