@@ -23,11 +23,11 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
     b = await lan.plugIn(only6(11))
     laptop = await lan.plugIn(only6(20))
     const token = /cairn_join_\S+/.exec(await lan.administer('cairn node create a'))?.[0]
-    await on(a, `start node --join ${token} --host :: --site lisbon --public-urls ${A}`)
+    await on(a, `start node --join ${token} --host :: --site lisbon --public-urls http://a.example:8081`)
     // Older instructions say 0.0.0.0.
     await on(
       b,
-      `${SECRET} start node --name b --fleet-url [2001:db8::1] --host 0.0.0.0 --site lisbon --public-urls ${B}`,
+      `${SECRET} start node --name b --fleet-url [2001:db8::1] --host 0.0.0.0 --site lisbon --public-urls http://b.example:8081`,
     )
   })
   after(() => lan.close())
@@ -46,6 +46,8 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
 
   it('cairn connect points npm at a node, and npm publishes and installs there', async () => {
     await lan.administer('cairn repo create js --format npm')
+    // npm takes an IPv6 address in a URL for a name.
+    await on(laptop, "printf '2001:db8::10 a.example\\n2001:db8::11 b.example\\n' >>/etc/hosts")
     const token = await lan.administer('cairn token create laptop')
     await lan.until(
       laptop,
@@ -60,7 +62,7 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
        registry=$(npm config get registry); npm publish "--\${registry#http:}:_authToken=$CAIRN_TOKEN" >&2
        cd ../app; npm install hello >&2; cat package-lock.json`,
     )
-    assert.match(said, /"resolved": "http:\/\/\[2001:db8::1[01]\]:8081\/repository\/js\/hello/)
+    assert.match(said, /"resolved": "http:\/\/[ab]\.example:8081\/repository\/js\/hello/)
   })
 
   it('the doctor says that a node with IPv6 switched off has no family in common with the others', async () => {

@@ -70,7 +70,7 @@ export class Lan {
   /** Repeats a command until it prints the text, and returns its output. Throws with the logs of all machines if it never does. */
   async until(machine: NamespaceMachine, command: string, text: string): Promise<string> {
     const loop = `until said=$({ ${command}; } 2>&1 | tee /run/said) || true; [[ $said == *'${text}'* ]]; do sleep 0.5; done; echo "$said"`
-    return on(machine, loop, Number(process.env.W ?? 150_000)).catch(async (cause: unknown) => {
+    return on(machine, loop, 150_000).catch(async (cause: unknown) => {
       const logs = await Promise.all(this.#machines.map((one) => one.paste('tail /run/said /run/log || true')))
       throw new Error(`${command} never printed ${text}\n${logs.join('\n\n')}`, { cause })
     })

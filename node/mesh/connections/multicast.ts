@@ -75,6 +75,7 @@ function discover(
   ask()
   return () => {
     clearInterval(asking)
+    socket.removeAllListeners('query').removeAllListeners('response')
     return new Promise((resolve) => socket.destroy(resolve))
   }
 }
