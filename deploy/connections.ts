@@ -3,33 +3,26 @@
  * lead only to the internet, and a laptop keeps its variables at home. So where the proxy fails and the registry answers directly, the
  * command goes on directly, and says so.
  */
-import type { Socket } from 'node:net'
-import type { buildConnector, Dispatcher } from 'undici'
+import type { Dispatcher } from 'undici'
 import { abortable } from '../protocol/runtime/abortable.js'
 import { deadline } from '../protocol/runtime/deadline.js'
-import {
-  type OutboundProxy,
-  ProxyError,
-  proxyFor,
-  proxyRefusal,
-  type Variables,
-} from '../protocol/runtime/outbound/proxy.js'
+import { type OutboundProxy, ProxyError, proxyFor, proxyRefusal } from '../protocol/runtime/outbound/proxy.js'
 
-const CONNECT_MS = 15_000
+const PROXY_TRIAL_MS = 30_000
 /** A firewall often drops direct connections silently, and the proxy's error should not wait long for that. */
 const DIRECT_TRIAL_MS = 3_000
 /** Proxies answer with these in the registry's place. */
 const PROXY_STATUSES = [403, 407, 502, 503, 504]
 
 export class Connections {
-  readonly #variables: Variables
+  readonly #proxyFor: (url: URL) => OutboundProxy | undefined
   readonly #warn: (sentence: string) => void
   /** By origin. undefined: direct. */
   readonly #proxies = new Map<string, Promise<OutboundProxy | undefined>>()
   readonly #agents = new Map<string, Promise<Dispatcher>>()
 
-  constructor(variables: Variables, warn: (sentence: string) => void) {
-    this.#variables = variables
+  constructor(proxyFor: (url: URL) => OutboundProxy | undefined, warn: (sentence: string) => void) {
+    this.#proxyFor = proxyFor
     this.#warn = warn
   }
 
@@ -39,8 +32,7 @@ export class Connections {
     const choice = this.proxyTo(url)
     const proxy = await (init.signal ? abortable(choice, init.signal) : choice)
     if (!proxy && url.protocol === 'http:') return fetch(address, init)
-    const [undici, dispatcher] = await Promise.all([import('undici'), this.#agent(url, proxy)])
-    return undici.fetch(address, { ...(init as object), dispatcher }) as Promise<Response>
+    return (await import('./pool.js')).fetchWith(await this.#agent(url, proxy), address, init)
   }
 
   /** The proxy through which requests to this origin go. The choice is made once, unless it fails. */
@@ -54,8 +46,8 @@ export class Connections {
   async #choose(url: URL): Promise<OutboundProxy | undefined> {
     let proxy: OutboundProxy | undefined
     try {
-      proxy = proxyFor(url, this.#variables)
-      if (proxy) await this.#try(url, proxy, 2 * CONNECT_MS)
+      proxy = this.#proxyFor(url)
+      if (proxy) await this.#try(url, proxy, PROXY_TRIAL_MS)
       return proxy
     } catch (error) {
       const isDirectWay = await this.#try(url, undefined, DIRECT_TRIAL_MS).then(
@@ -87,7 +79,7 @@ export class Connections {
 
   #agent(url: URL, proxy: OutboundProxy | undefined): Promise<Dispatcher> {
     const key = `${url.origin} ${proxy?.url ?? ''}`
-    const agent = this.#agents.get(key) ?? dispatcherTo(url, proxy)
+    const agent = this.#agents.get(key) ?? import('./pool.js').then(({ dispatcherTo }) => dispatcherTo(url, proxy))
     this.#agents.set(key, agent)
     return agent
   }
@@ -95,33 +87,8 @@ export class Connections {
 
 class TrialAnswer extends Error {}
 
-/** A pool of connections to the origin of `url`. Proxies allow CONNECT only for https, and get other requests with their whole address. */
-export async function dispatcherTo(
-  url: URL,
-  proxy: OutboundProxy | undefined,
-  limits: { connections?: number; maxResponseSize?: number } = {},
-): Promise<Dispatcher> {
-  const [{ Pool }, { openProxy, openTcp, openTls }] = await Promise.all([
-    import('undici'),
-    import('../protocol/runtime/outbound/sockets.js'),
-  ])
-  const open = (signal: AbortSignal): Promise<Socket> => {
-    if (url.protocol === 'https:') return openTls(url, proxy, signal)
-    return proxy ? openProxy(proxy, signal) : openTcp(url, undefined, signal)
-  }
-  const connect: buildConnector.connector = (_, done) =>
-    void open(deadline(CONNECT_MS)).then(
-      (socket) => done(null, socket),
-      (error: Error) => done(error, null),
-    )
-  const pool = new Pool(url.origin, { ...limits, connect })
-  if (!proxy || url.protocol === 'https:') return pool
-  const login = proxy.authorization === undefined ? {} : { 'proxy-authorization': proxy.authorization }
-  return pool.compose((dispatch) => (request, handler) => {
-    const headers = { ...(request.headers as Record<string, string>), ...login }
-    return dispatch({ ...request, path: url.origin + request.path, headers }, handler)
-  })
-}
-
 /** The connections of this process. Like NODE_EXTRA_CA_CERTS, the proxy is a matter of the process's own environment. */
-export const connections = new Connections(process.env, (sentence) => process.stderr.write(`cairn: ${sentence}\n`))
+export const connections = new Connections(
+  (url) => proxyFor(url, process.env),
+  (sentence) => process.stderr.write(`cairn: ${sentence}\n`),
+)

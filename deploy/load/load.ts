@@ -1,6 +1,7 @@
 /** Sends reads to a registry over a fixed number of connections, for a limited time, and sums up the replies. It only sends GET. */
 import { createHistogram } from 'node:perf_hooks'
-import { dispatcherTo, connections as ownConnections } from '../connections.js'
+import { connections as ownConnections } from '../connections.js'
+import { dispatcherTo } from '../pool.js'
 import type { LoadAddress } from './addresses.js'
 
 export interface LoadTarget {
@@ -37,7 +38,7 @@ export async function sendLoad(
 ): Promise<LoadResult> {
   const registry = new URL(url)
   const limits = { connections, maxResponseSize: LARGEST_REPLY_BYTES }
-  const pool = await dispatcherTo(registry, await ownConnections.proxyTo(registry), limits)
+  const pool = dispatcherTo(registry, await ownConnections.proxyTo(registry), limits)
   const common = {
     'user-agent': 'cairn-bench',
     'accept-encoding': 'gzip',

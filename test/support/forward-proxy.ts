@@ -1,4 +1,4 @@
-/** A company's proxy on loopback. It resolves every name to 127.0.0.1, so a client that bypasses it does not find `*.test`. */
+/** A company's proxy on loopback. It resolves every name to 127.0.0.1. */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request } from 'node:http'
 import { type AddressInfo, connect, type Socket } from 'node:net'
