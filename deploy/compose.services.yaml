@@ -5,6 +5,7 @@
 #
 # Registry: https://localhost, or the name in REGISTRY_HOST. Prometheus: http://localhost:9090, for this machine only.
 # For localhost, clients must trust the proxy's own authority: `cp proxy:/data/caddy/pki/authorities/local/root.crt .` in place of `up …`.
+# Nodes in offices need only port 443 of REGISTRY_HOST.
 # A registry that already has files takes them along with `cairn storage move`.
 
 services:

@@ -1,6 +1,6 @@
 /**
  * The two ports of a primary: HTTP for clients, and TLS for nodes. Nodes send their own requests below /fleet/v1/, and forward those of
- * their clients on every other path.
+ * their clients on every other path. A node that reaches only the port for clients carries its TLS connections there in tunnels.
  */
 
 import { type ConsoleSite, UNATTENDED } from '../admin/site.js'
@@ -15,6 +15,7 @@ import { isConsolePath, withPrefixedLinks } from '../protocol/http/path.js'
 import { rateLimited } from '../protocol/http/rate-limit.js'
 import type { Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, withRequestView } from '../protocol/http/request.js'
+import { isTunnelRequest, TunnelEntrance } from '../protocol/http/tunnel/entrance.js'
 import { type AppHandler, type AppOptions, clientPort, createApp } from '../protocol/process/app/app.js'
 import type { Tracing } from '../protocol/process/observe/tracing.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
@@ -104,15 +105,26 @@ export async function listen(
     else port.log(line)
   }
   const forNodes = { ...(await nodesPort(settings, tls)), log: observeNodes }
-  const nodes = await entrance('nodes')(forNodes, entrances.admit({ clients: toClients, nodes: toNodes }))
+  const tunnels = new TunnelEntrance(forNodes, toNodes, tracing?.serve(serve, 'nodes'))
+  // Like the port for nodes, tunnels have no rate limit: the requests inside them have.
+  const atClientPort: Answer = (request) => {
+    if (!isTunnelRequest(request)) return toClients(request)
+    if (settings.tunnels !== false) return tunnels.answer(request)
+    throw new RegistryError('forbidden', 'This primary takes no tunnels, because CAIRN_TUNNELS is no')
+  }
+  metrics.gauge('cairn_tunnels', 'Connections of nodes that come through the port for clients.', () => tunnels.size)
+  const nodes = await entrance('nodes')(forNodes, entrances.admit({ clients: atClientPort, nodes: toNodes }))
   life.onClose(() => nodes.close({ graceMs: GRACE_MS }))
   life.onClose(() => fleet.close())
   const observeClients = (line: AccessLogEntry) => {
+    if (isTunnelRequest(line) && line.status < 500) return
     port.log(line)
     answering.traffic.own.observe(line)
   }
-  const clients = await entrance('clients')({ ...port, log: observeClients }, toClients)
+  const clients = await entrance('clients')({ ...port, log: observeClients }, atClientPort)
   life.onClose(() => clients.close({ graceMs: GRACE_MS }))
+  // Feeds never end by themselves.
+  life.onClose(() => Promise.all([tunnels.size > 0 && fleet.close(), tunnels.close(GRACE_MS)]))
   return { clients, nodes, engine }
 }
 

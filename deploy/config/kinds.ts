@@ -6,9 +6,16 @@ import { isPlace } from '../../primary/storage/content/place.js'
 import { bracketed, isLinkLocal, isWildcard, normalizeAddress, unbracketed } from '../../protocol/http/address.js'
 import type { EngineSetting } from '../../protocol/http/engine/choice.js'
 import { prefixOf } from '../../protocol/http/forwarded.js'
-import type { Bandwidth, LogLevel, MeshAddress, SecondFactorDemand } from '../../protocol/process/settings.js'
+import type {
+  Bandwidth,
+  ConnectionSettings,
+  LogLevel,
+  MeshAddress,
+  SecondFactorDemand,
+} from '../../protocol/process/settings.js'
 import { keepIn } from '../../protocol/rest/resources/backup-settings.js'
 import { bytesIn } from '../../protocol/runtime/amount.js'
+import { parseProxy } from '../../protocol/runtime/outbound/proxy.js'
 
 export interface Kind<T> {
   /** The accepted values, as in "must be …". */
@@ -105,6 +112,7 @@ export const flag: Kind<boolean> = {
 }
 
 export const engine = oneOf<EngineSetting>('auto', 'uws', 'node')
+export const connection = oneOf<ConnectionSettings['kind']>('auto', 'direct', 'proxy', 'tunnel')
 export const level = oneOf<LogLevel>('debug', 'info', 'warn', 'error', 'silent')
 export const demand = oneOf<SecondFactorDemand>('optional', 'administrators', 'everyone')
 
@@ -145,6 +153,8 @@ export const registries: Kind<string[]> = {
   parse: (given) => list(given, registry),
 }
 
+export const registryUrl: Kind<string> = { takes: 'a URL such as https://registry.example', parse: registry }
+
 export const networks: Kind<string[]> = {
   takes: 'addresses or ranges such as 10.0.0.0/8, separated by commas',
   parse: (given) => list(given, network),
@@ -181,6 +191,18 @@ export const proxy: Kind<string> = {
   parse: (given) => {
     const url = URL.canParse(given) ? new URL(given) : undefined
     return url && /^https?:$/.test(url.protocol) && url.hostname !== '' ? url.href : undefined
+  },
+}
+
+/** The same as curl reads it: the scheme may be missing, and the password need not be encoded. */
+export const connectProxy: Kind<string> = {
+  ...proxy,
+  parse: (given) => {
+    try {
+      return parseProxy(given.trim()) && given.trim()
+    } catch {
+      return undefined
+    }
   },
 }
 

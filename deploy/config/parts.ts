@@ -6,7 +6,7 @@ import { isLoopback } from '../../protocol/http/address.js'
 import { listeningHost } from '../../protocol/http/own-addresses.js'
 import type { RateLimits } from '../../protocol/http/rate-limit.js'
 import type { TlsFiles } from '../../protocol/http/tls-files.js'
-import type { NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/process/settings.js'
+import type { ConnectionSettings, NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/process/settings.js'
 import { DEFAULT_ALARM_HOURS, DEFAULT_KEEP, keepText } from '../../protocol/rest/resources/backup-settings.js'
 import { usageError } from '../exit-code.js'
 import type { SettingValues } from './table.js'
@@ -58,7 +58,23 @@ export function nodeSettings(values: SettingValues): NodeSettings {
       'CAIRN_MESH_ANNOUNCE needs a mesh that other machines can reach: set CAIRN_HOST or CAIRN_MESH_HOST',
     )
   const mdns = values.mdns ?? !isLoopback(meshHost)
-  return { ...values, ...servedBy(values), meshHost, mdns, sharedJoin: sharedJoinOf(values) }
+  return {
+    ...values,
+    ...servedBy(values),
+    meshHost,
+    mdns,
+    sharedJoin: sharedJoinOf(values),
+    connection: connectionOf(values),
+  }
+}
+
+/** Throws `invalid` for settings that contradict each other. */
+function connectionOf({ connection: kind, proxy, noProxy, tunnelUrl }: SettingValues): ConnectionSettings {
+  if (kind === 'proxy' && proxy === undefined)
+    throw usageError('CAIRN_CONNECTION=proxy needs the address of an HTTP proxy in CAIRN_PROXY or HTTPS_PROXY')
+  if (kind === 'direct' && tunnelUrl !== undefined)
+    throw usageError('CAIRN_TUNNEL_URL has no effect with CAIRN_CONNECTION=direct')
+  return { kind, proxy, noProxy, tunnelUrl }
 }
 
 /** Throws `invalid` for a secret without the address of the primary. */

@@ -120,6 +120,9 @@ export const SETTINGS = {
   fleetUrl: optional(kinds.fleetHost, SERVERS, 'fleet host, or the name of this machine', {
     help: 'Address of the primary’s TLS port, as nodes reach it. A node reads it only to join with a secret',
   }),
+  tunnels: setting(kinds.flag, PRIMARY, 'yes', {
+    help: 'Whether nodes may also connect through the https address for clients',
+  }),
   databaseUrl: optional(kinds.databaseUrl, PRIMARY, 'an embedded Postgres below data', {
     secret: true,
     help: 'URL of your own Postgres',
@@ -202,6 +205,21 @@ export const SETTINGS = {
     help: 'Join token; needed for the first start only',
   }),
   name: optional(kinds.text, ['node'], 'as its join token says', { help: 'Name of the node' }),
+  connection: setting(kinds.connection, ['node'], 'auto', {
+    help: 'How the node reaches the primary: direct (its TLS port), proxy (only through the proxy), tunnel (inside https), or auto',
+  }),
+  tunnelUrl: optional(kinds.registryUrl, ['node'], 'the primary’s public https URLs', {
+    help: 'Address of the primary for clients, at which the node opens tunnels',
+  }),
+  proxy: optional(kinds.connectProxy, ['node'], 'HTTPS_PROXY or ALL_PROXY, else none', {
+    secret: true,
+    also: ['https_proxy', 'HTTPS_PROXY', 'all_proxy', 'ALL_PROXY'],
+    help: 'Proxy for connections to the primary',
+  }),
+  noProxy: setting(kinds.noProxy, ['node'], '', {
+    also: ['no_proxy', 'NO_PROXY'],
+    help: 'Hosts (with all hosts below them) and address ranges that the node reaches without the proxy',
+  }),
   cacheBytes: setting(kinds.bytes, ['up', 'node'], '10GiB', { help: 'Disk space for cached blobs' }),
   meshHost: optional(kinds.ipAddress, ['up', 'node'], 'as host', { help: 'Address that the mesh listens on' }),
   meshPort: setting(kinds.port, ['node'], '0', { help: 'Port that the mesh listens on' }),

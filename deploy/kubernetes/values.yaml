@@ -35,7 +35,8 @@ primary:
   replicas: 1
   # Where clients outside the cluster reach it, such as https://registry.example. The Ingress and the Gateway use its host.
   url: ''
-  # Nodes outside the cluster need port 9080 of this Service, and its address in CAIRN_FLEET_URL.
+  # Nodes outside the cluster come through `url`, if that is https, so they need no LoadBalancer. With one, they use port 9080 of this
+  # Service directly, once CAIRN_FLEET_URL among the settings names its address.
   serviceType: ClusterIP
   serviceAnnotations: {}
   serviceLabels: {}
@@ -119,7 +120,7 @@ networkPolicy:
   enabled: true
   # Who may use the registry. Empty: everybody.
   clients: []
-  # Nodes outside this release, which may reach the primaries' port 9080.
+  # Nodes outside this release, which may reach the primaries' port 9080. Those that come through `primary.url` count as clients.
   otherNodes: []
   # What nodes may reach besides DNS, the primaries and each other, such as a collector of traces.
   nodesReach: []

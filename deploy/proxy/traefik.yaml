@@ -1,5 +1,6 @@
 # Traefik 3 in front of Cairn: a file for its file provider. Cairn's settings:
 #   CAIRN_PUBLIC_URLS=https://registry.example,https://tools.example/cairn  CAIRN_TRUSTED_PROXIES=127.0.0.1
+# Nodes can use these addresses, too, so the primary's port 9080 may stay closed.
 # Without this line in Traefik's static configuration, uploads end after a minute:
 #   entryPoints.websecure.transport.respondingTimeouts.readTimeout: 0
 http:

@@ -1,9 +1,16 @@
 /** The link to the primary, and the counts of the bytes that come over it. */
 
+import { ok, warning } from '../../protocol/process/doctor/examine.js'
+import { errorFields } from '../../protocol/process/observe/log.js'
+import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { type NodeProcessParts, nodeFeature } from '../feature.js'
 import { LinkBytes } from './bytes.js'
+import { checkWays } from './check-ways.js'
+import { readKnownWays, saveKnownWays } from './known-ways.js'
 import type { PrimaryLink } from './link.js'
 import { RoundTrip } from './round-trip.js'
+import { WayFinder } from './way-finder.js'
+import { wayName, workingText } from './ways.js'
 
 export interface LinkParts {
   link: PrimaryLink
@@ -16,8 +23,9 @@ export interface LinkParts {
 }
 
 export const linkFeature = nodeFeature({
-  open: ({ own, life }: NodeProcessParts): LinkParts => {
-    const link = own.link()
+  open: async (parts: NodeProcessParts): Promise<LinkParts> => {
+    const { own, life } = parts
+    const link = own.link(await openWays(parts))
     life.onClose(() => link.close())
     return {
       link,
@@ -40,9 +48,31 @@ export const linkFeature = nodeFeature({
       () => relayed.fromUpstreams,
     )
   },
+  checks: ({ link, own }: NodeProcessParts & LinkParts) => ({
+    network: async () => {
+      const { url, pin } = own.current
+      const { way } = link.ways.known
+      return link.reachable && way ? [ok(workingText(way, url))] : checkWays(link.ways, url, pin, warning)
+    },
+  }),
   health: ({ link, roundTrip }) => ({
     primary: link.reachable ? 'reachable' : 'unreachable',
+    connection: link.ways.known.way && wayName(link.ways.known.way),
+    connection_fault: link.reachable ? undefined : link.ways.failure?.first.kind,
     round_trip_ms: roundTrip.ms === undefined ? null : Math.round(roundTrip.ms),
     clock_skew_seconds: Math.round(link.skewMs / 1000),
   }),
 })
+
+async function openWays({ settings, log, life }: NodeProcessParts): Promise<WayFinder> {
+  const ways = new WayFinder({ settings: settings.connection, known: await readKnownWays(settings) })
+  const writes = new SerialQueue()
+  life.onClose(() => writes.run(async () => undefined))
+  ways.onLearned = () => {
+    writes
+      .run(() => saveKnownWays(settings.data, ways.known))
+      .catch((error: unknown) => log.warn(errorFields(error), 'the way to the primary was not saved'))
+  }
+  ways.onFailure = ({ message, remedy }) => log.warn({ reason: message, remedy }, 'no way leads to the primary')
+  return ways
+}

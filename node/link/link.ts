@@ -3,13 +3,13 @@
  * requests whether the primary can be reached. The primary is not in the mesh: writes are HTTP anyway, and a node has to know one key only.
  *
  * What clients wait for travels on warm lanes (lane.ts): one for small answers, and others for the bytes of files, which would delay
- * those. The log, large files and clients' own requests have connections of their own.
+ * those. The log, large files and clients' own requests have connections of their own. All go the way that works here (way-finder.ts).
  */
 
 import type { KeyObject } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { Agent, type buildConnector, type Dispatcher, errors } from 'undici'
-import { pinned } from '../../protocol/contract/trust/pinned.js'
+import type { Handshake } from '../../protocol/contract/trust/pinned.js'
 import { NODE_HEADER, NODE_REVOKED, nodeIdentity, nodeRevokedError } from '../../protocol/contract/wire/identity.js'
 import { withheldError } from '../../protocol/contract/wire/withheld.js'
 import { decodeHeaderValue, encodeHeaderValue, refuseUnsendable } from '../../protocol/http/outgoing.js'
@@ -22,6 +22,8 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { Lane, type LaneReply } from './lane.js'
 import { type LaneDemand, LaneQueue } from './lane-queue.js'
 import { pacedConnector } from './paced-connector.js'
+import { WayFinder } from './way-finder.js'
+import { DIRECT } from './ways.js'
 
 const FIRST_BYTE_MS = 30_000
 /** For a client's write, while the primary is reachable. It may have to unpack an archive, ask validators, or move gigabytes to a bucket. */
@@ -86,6 +88,8 @@ export interface LinkOptions {
   now: () => number
   /** How long a request waits for the head of its reply. Default: 30 s. */
   firstByteMs?: number
+  /** The link closes it. Default: only direct connections. */
+  ways?: WayFinder
 }
 
 export interface LinkRequest {
@@ -108,6 +112,7 @@ export interface LinkReply extends LaneReply {
 }
 
 export class PrimaryLink {
+  readonly ways: WayFinder
   readonly #options: LinkOptions
   #own: Dispatcher
   /** Clients' writes have connections of their own, so that slow uploads keep neither downloads nor the log waiting. */
@@ -128,7 +133,7 @@ export class PrimaryLink {
   #isClosed = false
   /** The open connections on which the primary has proved its key. */
   readonly #sockets = new Set<Socket>()
-  readonly #handshakes = new Set<Socket>()
+  readonly #handshakes = new Set<Handshake>()
   #bytesOfClosed = 0
   readonly #listeners = new Set<() => void>()
   /** Called when a connection has turned out to be dead, so that those of the log may be dead too. */
@@ -136,10 +141,11 @@ export class PrimaryLink {
 
   constructor(options: LinkOptions) {
     this.#options = options
+    this.ways = options.ways ?? new WayFinder({ settings: { kind: 'direct' }, known: { tunnels: [], way: DIRECT } })
     this.#since = options.now()
     this.#own = this.#pool(OWN_CONNECTIONS)
     this.#writes = this.#pool(WRITE_CONNECTIONS)
-    const lane = () => new Lane(options.url, this.#watched(pinned(options.pin, { allowH2: true })))
+    const lane = () => new Lane(options.url, this.#watched(this.ways.connector(options.pin, { allowH2: true })))
     this.#answerLane = lane()
     this.#byteLanes = Array.from({ length: FAR_BYTE_LANES }, lane)
     for (const one of this.#allLanes) {
@@ -260,16 +266,20 @@ export class PrimaryLink {
 
   /** Opens the lanes, because a build is about to need them. */
   warmUp(): void {
-    if (this.#reachable) for (const lane of [this.#answerLane, ...this.#lanesFor('bytes')]) lane.open()
+    if (!this.#reachable) return
+    for (const lane of [this.#answerLane, ...this.#lanesFor('bytes')]) lane.open()
+    this.ways.warmUp()
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     for (const lane of this.#allLanes) lane.close()
     await Promise.all([this.#own, this.#writes, ...this.#retired].map((pool) => pool.destroy()))
+    this.ways.close()
   }
 
   #renewPools(): void {
+    this.ways.renew()
     for (const pool of [this.#own, this.#writes]) {
       this.#retired.add(pool)
       pool.close(() => this.#retired.delete(pool))
@@ -304,7 +314,10 @@ export class PrimaryLink {
   #pool(connections: number): Dispatcher {
     const { pin, firstByteMs = FIRST_BYTE_MS } = this.#options
     return new Agent({
-      connect: pacedConnector(this.#watched(pinned(pin, { handshakes: this.#handshakes })), () => this.#answers),
+      connect: pacedConnector(
+        this.#watched(this.ways.connector(pin, { handshakes: this.#handshakes })),
+        () => this.#answers,
+      ),
       connections,
       pipelining: 1,
       headersTimeout: firstByteMs,

@@ -11,13 +11,15 @@ import { z } from 'zod'
 import { LogKeys } from '../../protocol/contract/log/keys.js'
 import { peerIdOf } from '../../protocol/contract/trust/peer-id.js'
 import { rawPublicKey } from '../../protocol/contract/trust/raw-key.js'
-import { IDENTITY_FILE, type SharedJoin } from '../../protocol/process/settings.js'
+import { type ConnectionSettings, IDENTITY_FILE, type SharedJoin } from '../../protocol/process/settings.js'
 import { nodeProof } from '../../protocol/registry/access/join-secret.js'
 import { type JoinToken, parseJoinToken } from '../../protocol/registry/access/join-token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import { hasRoom } from '../disk/room.js'
+import { saveKnownWays } from '../link/known-ways.js'
 import { PrimaryLink } from '../link/link.js'
+import { WayFinder } from '../link/way-finder.js'
 import { privateKeyOf, seedOf } from '../mesh/key.js'
 import { unreachableError } from './unreachable.js'
 
@@ -57,6 +59,7 @@ export async function identity(
   joinToken: string | undefined,
   name: string | undefined,
   sharedJoin?: SharedJoin,
+  connection?: ConnectionSettings,
 ): Promise<NodeIdentity> {
   const text = await readFile(join(dir, IDENTITY_FILE), 'utf8').catch(() => undefined)
   if (text !== undefined) return complete(identitySchema.parse(JSON.parse(text)))
@@ -66,7 +69,7 @@ export async function identity(
       'invalid',
       'This node has not joined a fleet: start it once with --join <token> (made by `cairn node create`)',
     )
-  return complete(await joinFleet(dir, way, name))
+  return complete(await joinFleet(dir, way, name, connection))
 }
 
 /** Joins again with the same key, after the primary has taken this node for gone (primary/fleet/self-joined.ts). */
@@ -80,9 +83,13 @@ export async function saveIdentity(dir: string, stored: StoredIdentity): Promise
 }
 
 /** Learns with the shared secret what a join token would say. */
-async function tokenFor(publicKey: Uint8Array, sharedJoin: SharedJoin): Promise<JoinToken> {
+async function tokenFor(
+  publicKey: Uint8Array,
+  sharedJoin: SharedJoin,
+  connection?: ConnectionSettings,
+): Promise<JoinToken> {
   const { primaryKeys } = await import('./primary-keys.js')
-  const { logKey, tlsPin } = await primaryKeys(sharedJoin)
+  const { logKey, tlsPin } = await primaryKeys(sharedJoin, undefined, connection)
   const secret = nodeProof(sharedJoin.secret, Buffer.from(publicKey).toString('base64url'))
   return { url: sharedJoin.url, logKey, tlsPin, secret, node: hostname().slice(0, MAX_NAME) }
 }
@@ -93,17 +100,23 @@ async function askToJoin(link: PrimaryLink, publicKey: Uint8Array, name: string,
     try {
       return replySchema.parse(await link.json('POST', '/fleet/v1/join', { secret, ...node }))
     } catch (error) {
-      const isTimeout = error instanceof RegistryError && error.cause instanceof errors.ConnectTimeoutError
+      const cause = link.ways.failure?.first.error ?? (error instanceof RegistryError && error.cause)
+      const isTimeout = cause instanceof errors.ConnectTimeoutError
       if (!isTimeout || attempt === JOIN_ATTEMPTS) throw error
     }
   }
 }
 
 /** `way`: a join token, or the secret that the primary has, too. */
-async function joinFleet(dir: string, way: string | SharedJoin, name: string | undefined): Promise<StoredIdentity> {
+async function joinFleet(
+  dir: string,
+  way: string | SharedJoin,
+  name: string | undefined,
+  connection?: ConnectionSettings,
+): Promise<StoredIdentity> {
   const { privateKey } = generateKeyPairSync('ed25519')
   const publicKey = rawPublicKey(createPublicKey(privateKey))
-  const token = typeof way === 'string' ? parseJoinToken(way) : await tokenFor(publicKey, way)
+  const token = typeof way === 'string' ? parseJoinToken(way) : await tokenFor(publicKey, way, connection)
   await mkdir(dir, { recursive: true, mode: 0o700 })
   // The token can be used only once, with this key, so that key must not be lost.
   if (!(await hasRoom(dir, ROOM_BYTES)))
@@ -111,7 +124,8 @@ async function joinFleet(dir: string, way: string | SharedJoin, name: string | u
       'unavailable',
       `There is no room on the disk for this node's data, or nothing can be written there`,
     )
-  const link = new PrimaryLink({ url: token.url, pin: token.tlsPin, identity: undefined, now: Date.now })
+  const ways = new WayFinder({ settings: connection, known: { tunnels: token.tunnels ?? [] } })
+  const link = new PrimaryLink({ url: token.url, pin: token.tlsPin, identity: undefined, now: Date.now, ways })
   try {
     const reply = await askToJoin(link, publicKey, name ?? token.node, token.secret)
     // The pinned key may have been replaced since the token was issued.
@@ -131,11 +145,12 @@ async function joinFleet(dir: string, way: string | SharedJoin, name: string | u
       repositories: node.repositories,
       ...(node.ephemeral ? { ephemeral: true } : {}),
     }
+    await saveKnownWays(dir, ways.known)
     await saveIdentity(dir, stored)
     return stored
   } catch (error) {
     if (!(error instanceof RegistryError) || error.code !== 'cut_off') throw error
-    throw unreachableError(token.url, typeof way === 'string' ? 'token' : 'setting', error.cause)
+    throw unreachableError(token.url, typeof way === 'string' ? 'token' : 'setting', ways.failure ?? error.cause)
   } finally {
     await link.close()
   }

@@ -2,6 +2,7 @@
 import type { NodeSettings } from '../../protocol/process/settings.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { PrimaryLink } from '../link/link.js'
+import type { WayFinder } from '../link/way-finder.js'
 import { identity, type NodeIdentity, saveIdentity } from './identity.js'
 import { type CertificateRenewalParts, renewed } from './renewal.js'
 
@@ -18,8 +19,8 @@ export class OwnIdentity {
   }
 
   /** Joins the fleet if the node has no identity yet. */
-  static async open({ data, join, name, sharedJoin }: NodeSettings): Promise<OwnIdentity> {
-    return new OwnIdentity(data, await identity(data, join, name, sharedJoin))
+  static async open({ data, join, name, sharedJoin, connection }: NodeSettings): Promise<OwnIdentity> {
+    return new OwnIdentity(data, await identity(data, join, name, sharedJoin, connection))
   }
 
   get current(): NodeIdentity {
@@ -27,10 +28,10 @@ export class OwnIdentity {
   }
 
   /** Creates the link to the primary, on which this node authenticates itself. */
-  link(): PrimaryLink {
+  link(ways: WayFinder): PrimaryLink {
     const { url, pin, key, node, fleet, ephemeral } = this.#current
     const certificate = ephemeral ? { certificate: () => this.#current.certificate } : {}
-    return new PrimaryLink({ url, pin, identity: { key, node, fleet, ...certificate }, now: Date.now })
+    return new PrimaryLink({ url, pin, identity: { key, node, fleet, ...certificate }, now: Date.now, ways })
   }
 
   /** Replaces the certificate if necessary. `repositories` are those that it should name. */

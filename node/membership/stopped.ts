@@ -6,7 +6,6 @@ import {
   type DoctorChecks,
   failedWith,
   failure,
-  ok,
   warning,
 } from '../../protocol/process/doctor/examine.js'
 import { checkClock } from '../../protocol/process/doctor/machine.js'
@@ -15,13 +14,18 @@ import { parseJoinToken } from '../../protocol/registry/access/join-token.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
+import { checkWays } from '../link/check-ways.js'
+import { readKnownWays } from '../link/known-ways.js'
 import { PrimaryLink, TIME_PATH } from '../link/link.js'
+import { type KnownWays, WayFinder } from '../link/way-finder.js'
+import { NoWayError } from '../link/ways.js'
 import { identitySchema } from './identity.js'
 
 interface PrimaryAddress {
   url: string
   pin: string
   hasJoined: boolean
+  known: KnownWays
 }
 
 const ANSWER_MS = 10_000
@@ -33,35 +37,55 @@ const PATIENCE_MS = 1
 
 export function stoppedNodeChecks(settings: NodeSettings): DoctorChecks {
   const remedy = settings.sharedJoin && settings.join === undefined ? SHARED_JOIN : JOIN
-  return { primary: () => primaryOf(settings).then(checkPrimary, failedWith(remedy)) }
+  return {
+    primary: () => primaryOf(settings).then((address) => checkPrimary(address, settings), unknownAddress(remedy)),
+  }
 }
 
-async function primaryOf({ data, join: token, sharedJoin }: NodeSettings): Promise<PrimaryAddress> {
+/** The error of a network names its own remedy. */
+function unknownAddress(remedy: string): (error: unknown) => Diagnosis[] {
+  return (error) => {
+    const cause = error instanceof Error && error.cause
+    return cause instanceof NoWayError ? [failure(cause.message, cause.remedy)] : failedWith(remedy)(error)
+  }
+}
+
+async function primaryOf(settings: NodeSettings): Promise<PrimaryAddress> {
+  const { data, join: token, sharedJoin, connection } = settings
   const path = join(data, IDENTITY_FILE)
   const text = await readFile(path, 'utf8').catch(() => undefined)
   if (text !== undefined) {
     const known = identitySchema.safeParse(jsonIn(text)).data
     if (!known) throw new RegistryError('corrupt', `${path} is damaged`)
-    return { url: known.url, pin: known.pin, hasJoined: true }
+    return { url: known.url, pin: known.pin, hasJoined: true, known: await readKnownWays(settings) }
   }
   if (token !== undefined) {
-    const { url, tlsPin } = parseJoinToken(token)
-    return { url, pin: tlsPin, hasJoined: false }
+    const { url, tlsPin, tunnels = [] } = parseJoinToken(token)
+    return { url, pin: tlsPin, hasJoined: false, known: { tunnels } }
   }
   if (!sharedJoin) throw new RegistryError('invalid', 'This node has not joined a fleet')
   const { primaryKeys } = await import('./primary-keys.js')
-  return { url: sharedJoin.url, pin: (await primaryKeys(sharedJoin, PATIENCE_MS)).tlsPin, hasJoined: false }
+  const { tlsPin } = await primaryKeys(sharedJoin, PATIENCE_MS, connection)
+  return { url: sharedJoin.url, pin: tlsPin, hasJoined: false, known: { tunnels: [] } }
 }
 
 /** A node that has joined starts without its primary. */
-async function checkPrimary({ url, pin, hasJoined }: PrimaryAddress): Promise<Diagnosis[]> {
-  const link = new PrimaryLink({ url, pin, identity: undefined, now: Date.now })
+async function checkPrimary(
+  { url, pin, hasJoined, known }: PrimaryAddress,
+  { connection }: NodeSettings,
+): Promise<Diagnosis[]> {
+  const ways = new WayFinder({ settings: connection, known })
+  const link = new PrimaryLink({ url, pin, identity: undefined, now: Date.now, ways })
+  const problem = hasJoined ? warning : failure
   try {
+    const found = await checkWays(ways, url, pin, problem)
+    if (ways.failure) return found
     await link.request('GET', TIME_PATH, { signal: deadline(ANSWER_MS) })
-    return [ok(`The primary answers at ${url}`), ...checkClock(link.skewMs, 'this machine and the primary')]
+    return [...found, ...checkClock(link.skewMs, 'this machine and the primary')]
   } catch {
-    const remedy = 'Check that the primary runs, that the port is open, and that no proxy ends TLS before it'
-    return [(hasJoined ? warning : failure)(`The primary does not answer with its key at ${url}`, remedy)]
+    return [
+      problem(`The primary at ${url} has shown its key, but does not answer`, 'Run `cairn doctor` at the primary'),
+    ]
   } finally {
     await link.close()
   }

@@ -9,7 +9,7 @@ import { FLEET, type Position } from '../../protocol/contract/records/changes.js
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import { nodeRevokedError } from '../../protocol/contract/wire/identity.js'
 import type { SyncPolicy } from '../../protocol/contract/wire/sync-policy.js'
-import { joinTokenText } from '../../protocol/registry/access/join-token.js'
+import { type JoinToken, joinTokenText } from '../../protocol/registry/access/join-token.js'
 import { isWithinLimits } from '../../protocol/registry/access/rule.js'
 import type { RefusalTally } from '../../protocol/registry/rules/refusal-tally.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -36,7 +36,7 @@ export interface NodesOptions {
   traffic?: Pick<FleetTraffic, 'report'>
   lastUses?: Pick<TokenLastUses, 'merge'>
   /** The address and keys that join tokens pin; both keys in base64url. */
-  primary: { readonly url: string; readonly logKey: string; readonly tlsPin: string }
+  primary: Readonly<Omit<JoinToken, 'secret' | 'node'>>
   /** Called with the time of a node's own clock. Ephemeral nodes are not asked. */
   onClock?: (node: string, clockMs: number) => void
   /** Called once for each alarm. */

@@ -31,6 +31,7 @@ import { Nodes } from './nodes.js'
 import { FleetPatches } from './patches.js'
 import { RowLender } from './row-lender.js'
 import type { SelfJoinedNodes, SelfJoinedOptions } from './self-joined.js'
+import { offeredTunnels } from './tunnels.js'
 import { onlyAt, type Whereabouts, type WhereaboutsOptions, whereabouts } from './whereabouts.js'
 import { Witnesses } from './witnesses.js'
 
@@ -77,12 +78,14 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const { accounts, gate } = access
   const { registry, guessing, downloads, traffic, indexer, admission } = parts
 
+  const urls = clientUrls({ ...settings, scheme: settings.tls ? 'https' : 'http' })
   const primary = {
     url: `https://${fleetAddress(settings, settings.fleetUrl)}`,
     get logKey() {
       return Buffer.from(signing.publicKeys.newest).toString('base64url')
     },
     tlsPin: keys.tls.pin,
+    tunnels: offeredTunnels(settings),
   }
   const nodes = new Nodes({
     pool,
@@ -127,7 +130,6 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
   const holdings = new HoldingsSurvey()
   const lockSurveys = new LockSurveys()
   const witnesses = new Witnesses({ signer, keys: signing.publicKeys, nowMs: Date.now })
-  const urls = clientUrls({ ...settings, scheme: settings.tls ? 'https' : 'http' })
   const addressBook = addressBookOf(urls, () => nodes.list(), Date.now)
 
   const keptPatches = new KeptPatches(join(settings.data, 'patches'), KEPT_PATCHES_BYTES)

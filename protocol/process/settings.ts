@@ -49,6 +49,8 @@ export interface PrimarySettings extends PartSettings {
   fleetHost: string
   /** Host (or host:port) in join tokens; undefined: fleetHost if it is a specific address, otherwise this machine's name. */
   fleetUrl: string | undefined
+  /** Whether nodes may come through the port for clients, in tunnels. Default: yes. */
+  tunnels?: boolean
   /** undefined: the embedded Postgres below `data`. */
   databaseUrl: string | undefined
   /** undefined: this is the only primary. */
@@ -177,6 +179,17 @@ export interface MeshAddress {
   port: number | undefined
 }
 
+/** How a node connects to its primary. */
+export interface ConnectionSettings {
+  /** `direct`: only to the port for nodes, and without a proxy. `proxy`: only through the proxy. `tunnel`: only in tunnels. */
+  kind: 'auto' | 'direct' | 'proxy' | 'tunnel'
+  /** As in HTTPS_PROXY, with its credentials. */
+  proxy?: string | undefined
+  noProxy?: readonly string[]
+  /** Where tunnels are opened, in place of the addresses that the primary names. */
+  tunnelUrl?: string | undefined
+}
+
 export interface NodeSettings extends PartSettings {
   /** The node's name in the fleet; undefined: the name that its join token was made for. */
   name: string | undefined
@@ -184,6 +197,8 @@ export interface NodeSettings extends PartSettings {
   join: string | undefined
   /** Used instead of a join token if there is none. */
   sharedJoin?: SharedJoin | undefined
+  /** Default: `auto`, without a proxy. */
+  connection?: ConnectionSettings | undefined
   /** Disk space for cached blobs. */
   cacheBytes: number
   meshHost: string

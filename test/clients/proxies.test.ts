@@ -5,12 +5,18 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { Agent, type Dispatcher, request } from 'undici'
+import { connect } from 'node:tls'
+import { Agent, Client, type Dispatcher, request } from 'undici'
 import { packageRoot } from '../../deploy/root.js'
+import { pinned } from '../../protocol/contract/trust/pinned.js'
+import { OuterPool } from '../../protocol/http/tunnel/outer-pool.js'
+import { Tunnel } from '../../protocol/http/tunnel/tunnel.js'
+import { parseJoinToken } from '../../protocol/registry/access/join-token.js'
 import { selfSigned } from '../support/certificate.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -152,6 +158,22 @@ describe('behind a reverse proxy', () => {
           const again = await ask(url, { method: 'PUT', headers, body: 'other' })
           assert.equal(again.status, 409)
           assert.equal(again.statusText === 'Conflict', !repeats, again.statusText)
+        })
+
+        it(`${where}: a tunnel leads to the port for nodes`, async (t) => {
+          const made = await fleet.api('POST', '/api/v1/edge-nodes', { name: `${name}-${index}` })
+          const { url, tlsPin, tunnels } = parseJoinToken((made as { join_token: string }).join_token)
+          assert.deepEqual(tunnels, sites)
+          const at = new URL(site())
+          const pool = new OuterPool(at, async () => {
+            const socket = connect({ host: '127.0.0.1', port, servername: at.hostname, rejectUnauthorized: false })
+            return once(socket, 'secureConnect').then(() => socket)
+          })
+          const open = async (signal: AbortSignal) => new Tunnel(pool, await pool.takeFirst(signal))
+          const inside = new Client(url, { connect: pinned(tlsPin, { open }) })
+          t.after(() => inside.destroy().then(() => pool.close()))
+          const reply = await inside.request({ method: 'GET', path: '/fleet/v1/time' })
+          assert.ok(Number(reply.headers['x-cairn-time']) > 0)
         })
 
         it(`${where}: links in replies point to the proxy`, async () => {

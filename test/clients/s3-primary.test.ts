@@ -141,6 +141,8 @@ describe('a primary with its files in a bucket', { ...s3Missing }, () => {
     assert.equal(sha256(new Uint8Array(await got.arrayBuffer())), large.digest)
     const asked = await fetch(url, { headers: { 'if-none-match': `"${large.digest}"` } })
     assert.equal(asked.status, 304)
+    const forwarded = await fetch(url, { redirect: 'manual', headers: { 'x-cairn-node': 'any' } })
+    assert.equal(sha256(new Uint8Array(await forwarded.arrayBuffer())), large.digest)
     for (const name of ['content-type', 'content-disposition', 'cache-control'])
       assert.equal(got.headers.get(name), (await fetch(url, { method: 'HEAD' })).headers.get(name))
     await book.check(fleet.primaryUrl)

@@ -27,6 +27,14 @@ import { PlainConnection, type PlainOptions } from './plain-connection.js'
 
 export const nodeEngine: Engine = { name: 'node', listen }
 
+/** Returns the address of the client for which a connection was made. undefined: the connection is closed. */
+type ClientOf = (socket: Socket) => string | undefined
+
+/** For a TLS port to which this process itself connects on behalf of its clients. */
+export function relayedEngine(clientOf: ClientOf): Engine {
+  return { name: 'node', listen: (options, accept) => listen(options, accept, clientOf) }
+}
+
 /** Load balancers keep unused connections for up to ten minutes, and a request fails if the server closes its connection first. */
 const IDLE_MS = 620_000
 /** Timeout for the head of a request, and for the first request on a new connection. */
@@ -53,9 +61,20 @@ const OPTIONS = {
   noDelay: true,
 } satisfies ServerOptions
 
-async function listen({ host, port, tls, maxHeaderBytes }: ListenOptions, accept: Accept): Promise<OpenPort> {
+async function listen(
+  { host, port, tls, maxHeaderBytes }: ListenOptions,
+  accept: Accept,
+  clientOf?: ClientOf,
+): Promise<OpenPort> {
   const server = tls === undefined ? createServer(OPTIONS) : await secureServer(tls)
   const plain = plainConnections(server, tls ? 'secureConnection' : 'connection', { accept, maxHeaderBytes })
+  if (clientOf)
+    server.prependListener('secureConnection', (socket: Socket) => {
+      const value = clientOf(socket)
+      Object.defineProperty(socket, 'remoteAddress', { value })
+      // The other listeners need a socket that is still open. No request is read before the next tick.
+      if (value === undefined) process.nextTick(() => socket.destroy())
+    })
   const sockets = new Set<Socket>()
   const turns = new WeakMap<Socket, RequestQueue>()
   const turnsOf = (socket: Socket) => {

@@ -11,9 +11,11 @@ import {
 import { checkRoundTrip, hubProblem, neighbourProblem, neighboursSchema } from './connections.js'
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
+import { isWayFaultKind, WAY_FAULTS } from './way-faults.js'
 
 const healthShape = z.object({
   primary: z.string(),
+  connection_fault: z.string().optional(),
   peers: z.number(),
   site: z.string().nullish(),
   neighbours: neighboursSchema.optional(),
@@ -46,8 +48,10 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
     primary: () => {
       if (!isCutOff) return [ok('The primary answers')]
       const waiting = pending > 0 ? `; ${pending} publishes wait for it` : ''
-      const remedy = 'Run `cairn doctor` at the primary, and check the way to its TLS port'
-      return [warning(`The primary cannot be reached, so this node serves only what it knows${waiting}`, remedy)]
+      const fault = isWayFaultKind(rest.connection_fault) ? WAY_FAULTS[rest.connection_fault] : undefined
+      const text = `The primary cannot be reached, so this node serves only what it knows${waiting}`
+      if (fault) return [warning(`${text}. ${fault.text}`, fault.remedy)]
+      return [warning(text, 'Run `cairn doctor` at the primary, and check the way to its TLS port')]
     },
     clock: () =>
       skew === undefined || (isCutOff && skew === 0) ? [] : checkClock(skew * 1000, 'this node and the primary'),

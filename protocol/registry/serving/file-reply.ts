@@ -2,6 +2,7 @@
 
 import { type FileRecord, modifiedAt } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { NODE_HEADER } from '../../contract/wire/identity.js'
 import type { Format } from '../../format/format.js'
 import { isMutable } from '../../format/moving-paths.js'
 import type { Repository } from '../../format/repository.js'
@@ -41,7 +42,8 @@ export async function fileReply(
   const bytes = request.method === 'HEAD' ? unread(file.size) : await repository.open(file)
   if (request.method === 'GET') count?.(record, file.path)
   const about = described(format, repository, file.path, isPublic)
-  if (bytes.link && !CONDITIONS.some((name) => request.headers.has(name)))
+  // The clients of a node may be unable to reach the bucket.
+  if (bytes.link && !request.headers.has(NODE_HEADER) && !CONDITIONS.some((name) => request.headers.has(name)))
     return {
       status: 307,
       headers: { location: await bytes.link(about), 'cache-control': 'no-store', 'x-cairn-source': 'bucket' },

@@ -1,5 +1,4 @@
 /** Which proxy leads to an address, by the variables that curl reads, and what a proxy's refusal means. No message contains its password. */
-import { unescape as percentDecoded } from 'node:querystring'
 import { RegistryError } from '../errors.js'
 import { proxyExceptions } from './no-proxy.js'
 
@@ -49,8 +48,14 @@ export function parseProxy(address: string, origin = 'The setting of the proxy')
     )
   const given = at < 0 ? '' : address.slice(scheme.length, at)
   const credentials = percentDecoded(given.includes(':') ? given : `${given}:`)
-  const authorization = given === '' ? undefined : `Basic ${Buffer.from(credentials).toString('base64')}`
+  const authorization = given === '' ? undefined : `Basic ${credentials.toString('base64')}`
   return { url: new URL(new URL(bare).origin), authorization }
+}
+
+/** A percent sign that begins no escape stays, and so does every other character. */
+function percentDecoded(text: string): Buffer {
+  const parts = text.split(/%([0-9a-f]{2})/i)
+  return Buffer.concat(parts.map((part, at) => Buffer.from(part, at % 2 === 0 ? 'utf8' : 'hex')))
 }
 
 /** `target`: host and port. `challenge`: the header Proxy-Authenticate of the answer. */

@@ -11,7 +11,7 @@ import { after, before, describe, it, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { PrimaryLink } from '../../../node/link/link.js'
 import { loadKeys } from '../../../primary/database/log/keys.js'
-import { pinned } from '../../../protocol/contract/trust/pinned.js'
+import { type Handshake, pinned } from '../../../protocol/contract/trust/pinned.js'
 import { problem } from '../../../protocol/http/status.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { until } from '../../support/fleet.js'
@@ -116,7 +116,7 @@ describe('the link to the primary', () => {
   ] as const)
     it(`a handshake with a server that ${what} fails after ${seconds} seconds`, async (t) => {
       const line = await thinLine(t)
-      const [clock, handshakes] = [new ManualClock(), new Set<Socket>()]
+      const [clock, handshakes] = [new ManualClock(), new Set<Handshake>()]
       let failure: Error | null | undefined
       pinned(pin, { handshakes, clock })(
         { hostname: '127.0.0.1', protocol: 'https:', port: line.port },

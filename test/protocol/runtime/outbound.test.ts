@@ -41,6 +41,9 @@ describe('the choice of a proxy', () => {
     }
   })
 
+  it('a password keeps its umlauts beside a percent sign', () =>
+    assert.equal(parseProxy('ann:ü%@p:1').authorization, 'Basic YW5uOsO8JQ=='))
+
   it('a proxy of another kind is refused without its password', () =>
     assert.throws(
       () => proxyFor(new URL('https://a.test'), { HTTPS_PROXY: 'socks5://ann:secret@p:1' }),

@@ -6,6 +6,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Span } from '@opentelemetry/api'
 import { NODE_HEADER } from '../../../contract/wire/identity.js'
+import { TUNNEL_PATH } from '../../../http/tunnel/wire.js'
 import type { Lifetime } from '../../../runtime/lifetime.js'
 import { OWN_REQUESTS, type RequestEvent, type SentRequest } from '../request-events.js'
 import { errorType, fail, type Spans, traceparentOf } from './spans.js'
@@ -43,6 +44,8 @@ export function traceOutgoing(spans: Spans, isInHouse: (host: string) => boolean
 
 function begin(request: SentRequest, spans: Spans, isInHouse: (host: string) => boolean): Span | undefined {
   const { method, path, headers } = request
+  // The requests inside a tunnel have spans of their own.
+  if (path.endsWith(TUNNEL_PATH)) return undefined
   const address = path.startsWith('/') ? String(request.origin) : path
   if (method === 'CONNECT' || !URL.canParse(address) || !Array.isArray(headers)) return undefined
   const { hostname, port, protocol } = new URL(address)

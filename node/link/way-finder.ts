@@ -1,0 +1,220 @@
+/**
+ * Makes the link's connections on the way that worked last. If that fails, the failure is reported at once, so a cut-off node notices it as
+ * early as with one way, and the other ways are tried in the background. Only a node that knows no way yet waits for that search.
+ */
+import type { Socket } from 'node:net'
+import type { buildConnector } from 'undici'
+import { type ANY_KEY, type PinnedOptions, pinned } from '../../protocol/contract/trust/pinned.js'
+import { type Tunnels, tunnelsTo } from '../../protocol/http/tunnel/tunnels.js'
+import type { ConnectionSettings } from '../../protocol/process/settings.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { parseProxy } from '../../protocol/runtime/outbound/proxy.js'
+import { openTcp } from '../../protocol/runtime/outbound/sockets.js'
+import { firstWay } from './first-way.js'
+import { isSameWay, NoWayError, type Way, waysTo } from './ways.js'
+
+export interface KnownWays {
+  /** The primary's addresses for clients. */
+  tunnels: readonly string[]
+  /** The way that worked last. */
+  way?: Way | undefined
+}
+
+export interface WayFinderOptions {
+  settings: ConnectionSettings | undefined
+  known?: KnownWays
+  nowMs?: () => number
+}
+
+type Pin = string | typeof ANY_KEY
+
+const SEARCH_AGAIN_MS = 5_000
+/** A node in a tunnel tries the port for nodes again after this time, which doubles with each try, since the port may have been down. */
+const FIRST_LOOK_BACK_MS = 60_000
+
+export class WayFinder {
+  readonly #settings: ConnectionSettings
+  readonly #nowMs: () => number
+  readonly #tunnels = new Map<string, Tunnels>()
+  #known: KnownWays
+  #failure: NoWayError | undefined
+  #search: Promise<unknown> | undefined
+  #searchedMs = Number.NEGATIVE_INFINITY
+  #lookBackMs = FIRST_LOOK_BACK_MS
+  #isClosed = false
+  /** Called when `known` has changed. */
+  onLearned: () => void = () => undefined
+  /** Called when a search has failed for other reasons than the one before. */
+  onFailure: (failure: NoWayError) => void = () => undefined
+
+  constructor({
+    settings = { kind: 'auto' },
+    known = { tunnels: [] },
+    nowMs = () => performance.now(),
+  }: WayFinderOptions) {
+    this.#settings = settings
+    this.#known = known
+    this.#nowMs = nowMs
+  }
+
+  get known(): KnownWays {
+    return this.#known
+  }
+
+  /** Why the last search found no way; undefined once a connection has succeeded. */
+  get failure(): NoWayError | undefined {
+    return this.#failure
+  }
+
+  learn(tunnels: readonly string[]): void {
+    if (tunnels.join(' ') === this.#known.tunnels.join(' ')) return
+    this.#known = { ...this.#known, tunnels }
+    this.onLearned()
+  }
+
+  /** Like `pinned`. */
+  connector(pin: string, options: PinnedOptions = {}): buildConnector.connector {
+    return (target, callback) => {
+      this.#connect(portOf(target), pin, options).then(
+        (socket) => callback(null, socket),
+        // The link would show Cairn's own errors to clients, and these name the proxy.
+        (cause) => callback(cause instanceof RegistryError ? new Error('no way leads there', { cause }) : cause, null),
+      )
+    }
+  }
+
+  /** A connector that takes only this way. */
+  connectorOn(way: Way, port: URL, pin: Pin, options: PinnedOptions = {}): buildConnector.connector {
+    const { tunnel, isProxied } = way
+    const throughProxy = (signal: AbortSignal) => openTcp(port, this.#proxyOf(way), signal)
+    const inTunnel = (url: string) => async (signal: AbortSignal) => this.#tunnelsTo(url, way).open(signal)
+    return pinned(pin, {
+      ...options,
+      open: tunnel === undefined ? (isProxied ? throughProxy : undefined) : inTunnel(tunnel),
+    })
+  }
+
+  /** The way that worked last comes first. An address that the primary has stopped naming still counts while it works. */
+  waysTo(port: URL): Way[] {
+    const { tunnels, way } = this.#known
+    const isNamed = way?.tunnel === undefined || tunnels.includes(way.tunnel)
+    const all = waysTo(port, isNamed ? tunnels : [...tunnels, way.tunnel ?? ''], this.#settings)
+    return all.toSorted((a, b) => Number(isSameWay(b, way)) - Number(isSameWay(a, way)))
+  }
+
+  /** Tries all ways now, and takes the one that works. Throws `NoWayError`. */
+  async find(port: URL, pin: string): Promise<Way> {
+    const { way, result } = await this.#searchAmong(this.waysTo(port), port, pin)
+    result.destroy()
+    return way
+  }
+
+  warmUp(): void {
+    this.#tunnels.get(keyOf(this.#known.way))?.warmUp()
+  }
+
+  renew(): void {
+    for (const tunnels of this.#tunnels.values()) tunnels.renew()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const tunnels of this.#tunnels.values()) tunnels.close()
+  }
+
+  async #connect(port: URL, pin: string, options: PinnedOptions): Promise<Socket> {
+    const knownWay = () => this.waysTo(port).find((way) => isSameWay(way, this.#known.way))
+    if (!knownWay() && this.#search) await this.#search
+    const [way, ways] = [knownWay(), this.waysTo(port)]
+    if (!way) return (await this.#searchAmong(ways, port, pin, options)).result
+    try {
+      const socket = await this.#socketOn(way, port, pin, options)
+      this.#failure = undefined
+      if (way.tunnel !== undefined) this.#lookBack(ways, port, pin)
+      return socket
+    } catch (error) {
+      if (ways.length === 1) this.#fail(new NoWayError(port.origin, [{ way, error }]))
+      else if (this.#isDue(SEARCH_AGAIN_MS)) this.find(port, pin).catch(() => undefined)
+      throw error
+    }
+  }
+
+  #lookBack(ways: Way[], port: URL, pin: string): void {
+    const shorter = ways.filter(({ tunnel }) => tunnel === undefined)
+    if (shorter.length === 0 || !this.#isDue(this.#lookBackMs)) return
+    this.#searchedMs = this.#nowMs()
+    this.#lookBackMs *= 2
+    this.#firstAmong(shorter, port, pin, {}).then(
+      ({ result }) => result.destroy(),
+      () => undefined,
+    )
+  }
+
+  #isDue(pauseMs: number): boolean {
+    return !this.#search && !this.#isClosed && this.#nowMs() - this.#searchedMs >= pauseMs
+  }
+
+  async #searchAmong(ways: Way[], port: URL, pin: string, options: PinnedOptions = {}) {
+    const search = this.#firstAmong(ways, port, pin, options)
+    this.#search = search
+    try {
+      return await search
+    } catch (error) {
+      if (error instanceof NoWayError) this.#fail(error)
+      throw error
+    } finally {
+      this.#search = undefined
+      this.#searchedMs = this.#nowMs()
+    }
+  }
+
+  async #firstAmong(ways: Way[], port: URL, pin: string, options: PinnedOptions) {
+    const attempt = (way: Way) => this.#socketOn(way, port, pin, options)
+    const found = await firstWay(port, ways, { attempt, discard: (socket) => socket.destroy() })
+    this.#failure = undefined
+    if (!isSameWay(found.way, this.#known.way) && !this.#isClosed) {
+      this.#known = { ...this.#known, way: found.way }
+      this.#lookBackMs = FIRST_LOOK_BACK_MS
+      this.onLearned()
+    }
+    return found
+  }
+
+  #fail(failure: NoWayError): void {
+    const isNew = failure.message !== this.#failure?.message
+    this.#failure = failure
+    if (isNew && !this.#isClosed) this.onFailure(failure)
+  }
+
+  #socketOn(way: Way, port: URL, pin: string, options: PinnedOptions): Promise<Socket> {
+    const target = {
+      host: port.host,
+      hostname: port.hostname.replace(/^\[|\]$/g, ''),
+      port: port.port,
+      protocol: 'https:',
+    }
+    return new Promise((resolve, reject) => {
+      if (this.#isClosed) throw new Error('the link is closed')
+      this.connectorOn(way, port, pin, options)(target, (error, socket) => (error ? reject(error) : resolve(socket)))
+    })
+  }
+
+  #tunnelsTo(url: string, way: Way): Tunnels {
+    const key = keyOf(way)
+    const tunnels = this.#tunnels.get(key) ?? tunnelsTo(new URL(url), this.#proxyOf(way))
+    this.#tunnels.set(key, tunnels)
+    return tunnels
+  }
+
+  #proxyOf({ isProxied }: Way) {
+    return isProxied ? parseProxy(this.#settings.proxy ?? '', 'HTTPS_PROXY') : undefined
+  }
+}
+
+function keyOf(way: Way | undefined): string {
+  return `${way?.tunnel} ${way?.isProxied}`
+}
+
+function portOf({ hostname, port }: buildConnector.Options): URL {
+  return new URL(`https://${hostname.includes(':') ? `[${hostname}]` : hostname}:${port || 443}`)
+}

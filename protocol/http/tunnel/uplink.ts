@@ -1,0 +1,105 @@
+/**
+ * Sends the bytes of a tunnel to the primary in numbered pieces, several at a time. Proxies collect the body of a request before they pass
+ * it on, so one long request would never arrive. A piece whose request fails is sent again.
+ */
+import { setTimeout as delay, setImmediate } from 'node:timers/promises'
+import type { OuterConnection } from './outer-connection.js'
+import type { OuterPool } from './outer-pool.js'
+import { MAX_PIECE_BYTES, SEND_AGAIN } from './wire.js'
+
+const MOST_PIECES = 16
+/** Pieces grow while they arrive within this time, and shrink otherwise, so that a thin line is not flooded. */
+const TIMELY_MS = 2_000
+const [LEAST_PIECE_BYTES, FIRST_PIECE_BYTES] = [4 * 1024, 32 * 1024]
+const ATTEMPTS = 3
+const AGAIN_MS = 100
+
+export class Uplink {
+  readonly #pool: OuterPool
+  readonly #id: string
+  readonly #onFailure: (error: unknown) => void
+  #queue: Buffer = Buffer.alloc(0)
+  #offset: number
+  #pieceBytes = FIRST_PIECE_BYTES
+  #pieces = 0
+  #sentMs = 0
+  #isPumping = false
+  #isClosed = false
+  #waiting: { isDue: () => boolean; done: () => void } | undefined
+
+  constructor(pool: OuterPool, id: string, offset: number, onFailure: (error: unknown) => void) {
+    this.#pool = pool
+    this.#id = id
+    this.#offset = offset
+    this.#onFailure = onFailure
+  }
+
+  /** Calls `done` when there is room for more. */
+  write(chunk: Buffer, done: () => void): void {
+    this.#queue = this.#queue.length === 0 ? chunk : Buffer.concat([this.#queue, chunk])
+    this.#waiting = { isDue: () => this.#queue.length < this.#pieceBytes, done }
+    this.#advance()
+  }
+
+  /** Calls `done` when everything has arrived. */
+  flush(done: () => void): void {
+    this.#waiting = { isDue: () => this.#queue.length + this.#pieces === 0, done }
+    this.#advance()
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  get #maySend(): boolean {
+    const hasRoom = this.#pieces === 0 || (this.#pieces < MOST_PIECES && !this.#pool.isCrowded)
+    return hasRoom && this.#queue.length > 0 && !this.#isClosed
+  }
+
+  #advance(): void {
+    if (this.#maySend && !this.#isPumping) this.#sendNext().catch(this.#onFailure)
+    const waiting = this.#waiting
+    if (!waiting?.isDue()) return
+    this.#waiting = undefined
+    waiting.done()
+  }
+
+  async #sendNext(): Promise<void> {
+    this.#isPumping = true
+    const isEarly = this.#pieces > 0 && this.#queue.length < this.#pieceBytes
+    const pauseMs = isEarly ? this.#sentMs + this.#pool.gapMs - performance.now() : 0
+    await (pauseMs >= 1 ? delay(pauseMs) : setImmediate())
+    const connection = await this.#pool.take()
+    const [piece, offset] = [this.#queue.subarray(0, this.#pieceBytes), this.#offset]
+    this.#queue = this.#queue.subarray(piece.length)
+    this.#offset += piece.length
+    this.#sentMs = performance.now()
+    this.#pieces++
+    this.#isPumping = false
+    const delivered = this.#pool.whileSending(() => this.#deliver(connection, offset, piece))
+    this.#advance()
+    const begunMs = this.#sentMs
+    await delivered
+    if (performance.now() - begunMs > TIMELY_MS) this.#pieceBytes = Math.max(LEAST_PIECE_BYTES, piece.length >> 1)
+    else this.#pieceBytes = Math.min(MAX_PIECE_BYTES, Math.max(this.#pieceBytes, 2 * piece.length))
+    this.#pieces--
+    this.#advance()
+  }
+
+  /** A tunnel that has closed drops the piece. Its last bytes may still be on their way here, so only the reader ends it. */
+  async #deliver(first: OuterConnection, offset: number, piece: Buffer): Promise<void> {
+    for (let [connection, failures] = [first, 0]; ; connection = await this.#pool.take()) {
+      if (this.#isClosed) return this.#pool.give(connection)
+      try {
+        const { status, body } = await connection.request({ verb: 'send', id: this.#id, offset }, piece)
+        await body.dump()
+        this.#pool.give(connection)
+        if (status !== SEND_AGAIN) return
+        await delay(AGAIN_MS)
+      } catch (error) {
+        if (++failures === ATTEMPTS) throw error
+        if (failures > 1) this.#pool.renew()
+      }
+    }
+  }
+}

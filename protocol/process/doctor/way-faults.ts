@@ -1,0 +1,118 @@
+/** Why a way from a node to its primary does not work, and what helps. The sentences of the table name no address, so /health may show them. */
+import { HandshakeTimeoutError, WrongKeyError } from '../../contract/trust/pinned.js'
+import { NoTunnelError } from '../../http/tunnel/outer-connection.js'
+import { ProxyError } from '../../runtime/outbound/proxy.js'
+import { isUnknownAuthority } from '../../runtime/outbound/sockets.js'
+import { reasonOf } from './examine.js'
+
+const SET_PROXY = 'If this network has a proxy, set HTTPS_PROXY to its http address'
+
+/** If several ways fail, the fault that comes first here is taken for the real cause. */
+export const WAY_FAULTS = {
+  no_address: {
+    text: 'No https address of the primary is known for a tunnel',
+    remedy: 'Set CAIRN_TUNNEL_URL to the address at which clients reach the primary',
+  },
+  proxy_password: {
+    text: 'The proxy wants a password, or does not accept it',
+    remedy: 'Correct HTTPS_PROXY: http://USER:PASSWORD@proxy.example:3128',
+  },
+  authority: {
+    text: "The certificate of the primary's https address is from an authority that this machine does not trust",
+    remedy:
+      "If a proxy inspects TLS, that is your company's authority. Add it to those of the system, or name its file in NODE_EXTRA_CA_CERTS, and restart the node",
+  },
+  certificate: {
+    text: "The certificate of the primary's https address is not valid",
+    remedy: "Check the certificate's names and dates, and the clock of this machine",
+  },
+  primary_down: {
+    text: 'A balancer or proxy answers, but gets no answer from the primary',
+    remedy: 'Check that the primary runs, and read the log of the balancer or proxy',
+  },
+  no_tunnel: {
+    text: "The primary's https address answers, but does not pass the tunnel",
+    remedy:
+      'Let every balancer and proxy pass POST /fleet/v1/tunnel to the primary, with the header X-Cairn-Tunnel and without a login. Check that the primary is of a version with tunnels, and that its CAIRN_TUNNELS is not no',
+  },
+  wrong_key: {
+    text: "The server that answers does not hold the primary's key",
+    remedy:
+      "Check that the address is this fleet's primary, and that no proxy ends TLS before it. If one does, name the primary's https address in CAIRN_PUBLIC_URLS at the primary, or in CAIRN_TUNNEL_URL at the node",
+  },
+  proxy_silent: {
+    text: 'The proxy cannot be reached, or does not answer',
+    remedy: 'Check the address in HTTPS_PROXY. If the primary needs no proxy, add it to NO_PROXY',
+  },
+  proxy_refuses: {
+    text: 'The proxy refuses connections to the primary, or cannot reach it',
+    remedy:
+      "Have the proxy allow port 443 of the primary's https address. If the primary needs no proxy, add it to NO_PROXY",
+  },
+  silent: {
+    text: "The primary's address takes connections, but no answer comes",
+    remedy: 'Check that the primary runs, and read the log of any balancer or proxy before it',
+  },
+  closed: {
+    text: "The primary's port cannot be reached",
+    remedy: `Check that the primary runs and that the port is open. ${SET_PROXY}`,
+  },
+  dns: {
+    text: "The primary's name is not found in DNS",
+    remedy: `Check the name, and this machine's name servers. ${SET_PROXY}`,
+  },
+} as const
+
+export type WayFaultKind = keyof typeof WAY_FAULTS
+
+export interface WayFault {
+  kind: WayFaultKind
+  /** Begins in lowercase, and may name the proxy, but never its password. */
+  detail: string
+}
+
+const BAD_GATEWAY = [502, 503, 504]
+
+export function wayFaultOf(error: unknown): WayFault {
+  const code = reasonOf(error)
+  if (error instanceof HandshakeTimeoutError) {
+    if (error.cause instanceof ProxyError) return wayFaultOf(error.cause)
+    return error.hasBegun
+      ? { kind: 'silent', detail: 'the connection opens, but no answer comes' }
+      : { kind: 'closed', detail: 'no connection opens in time, as when a firewall drops it' }
+  }
+  if (error instanceof ProxyError) return { kind: proxyFault(error.status), detail: error.message.replace(/^T/, 't') }
+  if (error instanceof WrongKeyError) return { kind: 'wrong_key', detail: "the server does not hold the primary's key" }
+  if (error instanceof NoTunnelError) return strangeAnswer(error)
+  if (isUnknownAuthority(error))
+    return { kind: 'authority', detail: `the certificate is from an authority that is not trusted here (${code})` }
+  if (/CERT/.test(code)) return { kind: 'certificate', detail: `the certificate is not valid (${code})` }
+  if (/^(ENOTFOUND|EAI_)/.test(code)) return { kind: 'dns', detail: `the name is not found in DNS (${code})` }
+  if (/^(ERR_SSL|EPROTO)/.test(code))
+    return { kind: 'wrong_key', detail: `the server does not speak the primary's TLS (${code})` }
+  if (/^(ECONNRESET|EPIPE|UND_ERR)/.test(code)) return { kind: 'silent', detail: `the connection is cut (${code})` }
+  return { kind: 'closed', detail: `the port is closed or cannot be reached (${code})` }
+}
+
+export function isWayFaultKind(text: unknown): text is WayFaultKind {
+  return typeof text === 'string' && Object.hasOwn(WAY_FAULTS, text)
+}
+
+export function rankOf({ kind }: WayFault): number {
+  return Object.keys(WAY_FAULTS).indexOf(kind)
+}
+
+function proxyFault(status: number | undefined): WayFaultKind {
+  return status === undefined ? 'proxy_silent' : status === 407 ? 'proxy_password' : 'proxy_refuses'
+}
+
+/** A proxy that inspects TLS accepts the connection first, and refuses the request inside it. */
+function strangeAnswer({ status, headers }: NoTunnelError): WayFault {
+  const word = (name: string) => /^[\w./-]{1,40}/.exec(String(headers[name] ?? ''))?.[0]
+  const squidError = word('x-squid-error')
+  const answer = `${word('server') ?? 'the server'} answers ${status}${squidError ? ` (${squidError})` : ''}`
+  if (status === 407 || (squidError && status === 403))
+    return { kind: proxyFault(status), detail: `the proxy refuses the request: ${answer}` }
+  if (BAD_GATEWAY.includes(status)) return { kind: 'primary_down', detail: `${answer} in place of the primary` }
+  return { kind: 'no_tunnel', detail: `the tunnel is not passed: ${answer}` }
+}
