@@ -22,7 +22,7 @@ import { rss } from './rows/memory.js'
 import { meshSwarm } from './rows/mesh-swarm.js'
 import { mirror } from './rows/mirror.js'
 import { model, modelFanout } from './rows/model.js'
-import { farOffice, moreOfficeClients } from './rows/office.js'
+import { farOffice, moreOfficeClients, officeTunnel } from './rows/office.js'
 import { offline } from './rows/offline.js'
 import { packument } from './rows/packument.js'
 import { patchBytes, patchMemory, patchTimes } from './rows/patches.js'
@@ -71,6 +71,7 @@ export const regularBenches: readonly Bench[] = [
 const longBenches: readonly Bench[] = [
   company,
   moreOfficeClients,
+  officeTunnel,
   installs,
   indexSets,
   indexSetMemory,

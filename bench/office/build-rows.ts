@@ -11,6 +11,10 @@ const LIMITS: Record<Situation, { title: string; ratio: number; seconds: number;
   added: { title: 'one dependency added', ratio: 1.3, seconds: 2, aim: 0.8 },
 }
 
+export function titleOf(situation: Situation): string {
+  return LIMITS[situation].title
+}
+
 export function buildRows(outcome: JobOutcome, requestsWithoutGuesses: number | undefined): Row[] {
   const { job, figures, failure } = outcome
   const [first] = figures

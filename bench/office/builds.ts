@@ -10,7 +10,19 @@ import type { OfficeSetup } from './setup.js'
 
 const CHOICES = [...SITUATIONS, 'verdaccio', 'guesses']
 
-export async function builds(setup: OfficeSetup, clients: readonly BuildClient[]): Promise<Row[]> {
+/** Measures jobs that can share a fleet. `chosen`: the situations and comparisons. */
+export type MeasureRound = (
+  setup: OfficeSetup,
+  jobs: BuildJob[],
+  plan: RoundPlan,
+  chosen: string[],
+) => Promise<Map<BuildJob, Row[]>>
+
+export async function builds(
+  setup: OfficeSetup,
+  clients: readonly BuildClient[],
+  measure: MeasureRound = againstDirect,
+): Promise<Row[]> {
   const chosen = process.env.OFFICE_SITUATIONS?.split(',') ?? CHOICES
   if (chosen.some((name) => !CHOICES.includes(name))) throw new Error(`OFFICE_SITUATIONS takes ${CHOICES.join(', ')}`)
   const plan: RoundPlan = {
@@ -33,12 +45,16 @@ export async function builds(setup: OfficeSetup, clients: readonly BuildClient[]
     }
   for (const together of roundsOf(jobs)) {
     await rehearse(setup, together)
-    const outcomes = await recordedRound(setup, together, plan)
-    const built = outcomes.filter(({ figures }) => figures.length > 0).map(({ job }) => job)
-    const requests = chosen.includes('guesses') ? await requestsWithoutGuesses(setup, built) : undefined
-    for (const outcome of outcomes) add(outcome.job.client, buildRows(outcome, requests?.get(outcome.job)))
+    for (const [job, found] of await measure(setup, together, plan, chosen)) add(job.client, found)
   }
   return [...rows.values()].flat()
+}
+
+const againstDirect: MeasureRound = async (setup, jobs, plan, chosen) => {
+  const outcomes = await recordedRound(setup, jobs, plan)
+  const built = outcomes.filter(({ figures }) => figures.length > 0).map(({ job }) => job)
+  const requests = chosen.includes('guesses') ? await requestsWithoutGuesses(setup, built) : undefined
+  return new Map(outcomes.map((outcome) => [outcome.job, buildRows(outcome, requests?.get(outcome.job))]))
 }
 
 /** No round has two jobs of one format. */
@@ -53,7 +69,11 @@ function roundsOf(jobs: readonly BuildJob[]): BuildJob[][] {
 }
 
 /** Repeats, once and with a new fleet, the jobs that had to wait for the real registry. */
-async function recordedRound(setup: OfficeSetup, jobs: readonly BuildJob[], plan: RoundPlan): Promise<JobOutcome[]> {
+export async function recordedRound(
+  setup: OfficeSetup,
+  jobs: readonly BuildJob[],
+  plan: RoundPlan,
+): Promise<JobOutcome[]> {
   const outcomes = await round(setup, jobs, plan)
   const delayed = outcomes.filter(({ figures }) => figures.some(({ flaw }) => flaw === RECORDED)).map(({ job }) => job)
   if (delayed.length === 0) return outcomes

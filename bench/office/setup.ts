@@ -7,6 +7,7 @@ import { PROGRAM } from '../rig/cairn.js'
 import { inputsFolder } from '../rig/inputs.js'
 import { type Office, office } from '../rig/office.js'
 import { Rig } from '../rig/rig.js'
+import { startBalancer } from './balancer.js'
 import { type OfficeNetwork, officeNetwork } from './network.js'
 import { Replay } from './replay/replay.js'
 
@@ -16,13 +17,15 @@ export interface OfficeSetup extends Context {
   inputs: string
   program: string
   roundTripMs: number
+  /** Nodes reach the primary only in tunnels, through nginx. */
+  isTunnelled: boolean
   /** Names the line, and the program if it is another checkout's. */
   conditions: string
   /** An interruption of the bench aborts this signal. */
   signal: AbortSignal
 }
 
-const { OFFICE_ROUND_TRIP_MS, OFFICE_LOSS_PERCENT, OFFICE_CHECKOUT } = process.env
+const { OFFICE_ROUND_TRIP_MS, OFFICE_LOSS_PERCENT, OFFICE_CHECKOUT, OFFICE_TUNNEL } = process.env
 
 export async function officeSetup(context: Context): Promise<OfficeSetup | { missing: string }> {
   const roundTripMs = Number(OFFICE_ROUND_TRIP_MS || 200)
@@ -34,14 +37,16 @@ export async function officeSetup(context: Context): Promise<OfficeSetup | { mis
   if ('missing' in network) return network
   const inputs = join(await inputsFolder(context.rig), 'office')
   const replay = await Replay.open(context.rig, network, inputs)
+  const isTunnelled = OFFICE_TUNNEL === 'yes'
   const conditions = [
     `${roundTripMs} ms`,
+    ...(isTunnelled ? ['in a tunnel'] : []),
     ...(lossPercent > 0 ? [`${lossPercent} % lost`] : []),
     ...(OFFICE_CHECKOUT ? [`the program of ${commit(OFFICE_CHECKOUT)}`] : []),
   ].join(', ')
   const closed = new AbortController()
   context.rig.onClose(async () => closed.abort())
-  return { ...context, network, replay, inputs, program, roundTripMs, conditions, signal: closed.signal }
+  return { ...context, network, replay, inputs, program, roundTripMs, isTunnelled, conditions, signal: closed.signal }
 }
 
 /** A checkout builds its program when it is run after a change. */
@@ -58,12 +63,13 @@ export function withFleet<T>(
 ): Promise<T> {
   const { network, replay, program } = setup
   return withRig(setup, async (rig) => {
+    const tunnel = setup.isTunnelled ? await startBalancer(rig, network.primary) : {}
     const fleet = await office(rig, {
       nodes,
       program,
       hosts: [network.primary, ...network.offices.map(({ host }) => host)],
       locations: [{ site: 'first' }, { site: 'second' }],
-      env: { CAIRN_UPSTREAM_ALLOW: network.upstreams.address, CAIRN_UPSTREAM_CA: replay.authority, ...env },
+      env: { CAIRN_UPSTREAM_ALLOW: network.upstreams.address, CAIRN_UPSTREAM_CA: replay.authority, ...tunnel, ...env },
     })
     return work(fleet, rig)
   })
