@@ -8,7 +8,8 @@ import type { Format } from '../protocol/format/format.js'
 import type { ClientRepository } from '../protocol/format/package-client.js'
 import { fileText, plainText } from '../protocol/format/settings-text.js'
 
-type RunTarget = ClientTarget & Partial<Pick<ClientRepository, 'isPublic' | 'isLocal' | 'isRemote' | 'mirroredSite'>>
+type RunTarget = ClientTarget &
+  Partial<Pick<ClientRepository, 'isPublic' | 'isLocal' | 'isRemote' | 'mirroredSite' | 'platform'>>
 
 /** Returns undefined if no variable can point the format's clients at a repository. */
 export function environmentOf(

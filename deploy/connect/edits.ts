@@ -15,6 +15,8 @@ export const fileEditSchema = z.object({
   ...change,
   syntax: z.enum(SYNTAX_NAMES),
   entries: z.array(z.object({ ...change, key: z.array(z.string()), isSection: z.boolean() })),
+  /** What the file allowed before it got a token. */
+  access: z.union([z.number(), z.literal('inherited')]).optional(),
 })
 export type FileEdit = z.output<typeof fileEditSchema>
 

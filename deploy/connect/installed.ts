@@ -1,9 +1,9 @@
 /** Finds the clients that formats can set up on this machine, and asks them questions. */
 
 import { execFile } from 'node:child_process'
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { delimiter, isAbsolute, join } from 'node:path'
+import { join } from 'node:path'
 import { formats } from '../../formats/index.js'
 import { type AskClient, type ClientSetup, SCRATCH, type UserMachine } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -11,6 +11,7 @@ import { withTemporaryFolder } from '../ephemeral.js'
 import { usageError } from '../exit-code.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { configHome } from '../platform/home.js'
+import { findProgram, invocation } from '../platform/programs.js'
 import type { Terminal } from '../terminal.js'
 import { naming } from './plan.js'
 import { setupsOf } from './setups.js'
@@ -33,11 +34,10 @@ export async function machineClients(
   terminal: Terminal,
 ): Promise<MachineClient[]> {
   await loadClientFormats(terminal)
-  const folders = (terminal.environment.PATH ?? '').split(delimiter).filter(isAbsolute)
   const all: MachineClient[] = []
   for (const format of formats)
     for (const setup of await setupsOf(format)) {
-      const path = setup.programs.flatMap((name) => folders.map((folder) => join(folder, name))).find(isProgram)
+      const path = setup.programs.map((name) => findProgram(name, terminal)).find(Boolean)
       all.push({ name: setup.programs[0], format: format.name, setup, path })
     }
   const unknown = named?.find((name) => !all.some(({ setup }) => setup.programs.includes(name)))
@@ -51,14 +51,15 @@ export async function machineClients(
 }
 
 /** A client's own error is not passed on, because it may quote a token. */
-export function asking({ name, path }: MachineClient, { folder: cwd, environment }: Terminal): AskClient {
+export function asking({ name, path }: MachineClient, terminal: Terminal): AskClient {
   return (args, { variables, files = {}, mayFail } = {}) =>
     withTemporaryFolder(async (scratch) => {
       if (path === undefined) throw new RegistryError('missing', `${name} is not on the PATH`)
       for (const [file, text] of Object.entries(files)) await writeFile(join(scratch, file), text)
-      const line = args.map((arg) => arg.replace(SCRATCH, scratch))
+      const line = args.map((arg) => arg.replace(SCRATCH, () => scratch))
+      const start = invocation(path, line, terminal, variables)
       return new Promise<string>((resolve, reject) => {
-        execFile(path, line, { cwd, env: { ...environment, ...variables }, ...LIMITS }, (error, out, err) => {
+        execFile(start.file, start.args, { cwd: terminal.folder, ...start.options, ...LIMITS }, (error, out, err) => {
           if (error && !mayFail)
             reject(
               new RegistryError(
@@ -66,23 +67,19 @@ export function asking({ name, path }: MachineClient, { folder: cwd, environment
                 `${path} failed when it was asked (${error.signal ?? `exit code ${error.code}`})`,
               ),
             )
-          else resolve(mayFail ? out + err : out)
+          else resolve((mayFail ? out + err : out).replaceAll('\r\n', '\n'))
         }).stdin?.end()
       })
     })
 }
 
 export function userMachine(terminal: Terminal): UserMachine {
-  const { home, environment } = terminal
+  const { home, platform } = terminal
+  const capitals = Object.entries(platform === 'win32' ? terminal.environment : {}).map(([name, value]) => [
+    name.toUpperCase(),
+    value,
+  ])
+  const environment = { ...terminal.environment, ...Object.fromEntries(capitals) }
   const read = (path: string): string => naming(path, () => openUserFile(path).text ?? '')
-  return { home, environment, configHome: configHome(terminal), platform: terminal.platform, exists: existsSync, read }
-}
-
-function isProgram(path: string): boolean {
-  try {
-    const stats = statSync(path)
-    return stats.isFile() && (stats.mode & 0o111) !== 0
-  } catch {
-    return false
-  }
+  return { home, environment, configHome: configHome(terminal), platform, exists: existsSync, read }
 }

@@ -6,9 +6,18 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SettingsEntry, SettingsFile } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Home } from '../platform/home.js'
+import { formerAccess, makePrivate, restoreAccess } from '../platform/private-file.js'
 import { edited, type FileEdit, reverted } from './edits.js'
 import { type ConnectJournal, type LastConnection, readJournal, withJournalLock, writeJournal } from './journal.js'
-import { missingFolders, openUserFile, removeEmptyFolders, type UserFile, writeUserFile } from './user-file.js'
+import { hasSecret } from './secrets.js'
+import {
+  missingFolders,
+  openUserFile,
+  refuseSharedFile,
+  removeEmptyFolders,
+  type UserFile,
+  writeUserFile,
+} from './user-file.js'
 
 export interface PlannedFile {
   file: UserFile
@@ -17,6 +26,8 @@ export interface PlannedFile {
   /** undefined: the file is only restored. */
   edit: FileEdit | undefined
   wanted: SettingsEntry[]
+  /** The file gets a token, or keeps one of the last connection, so only its owner may read it. */
+  holdsToken: boolean
   notes: string[]
 }
 
@@ -36,9 +47,13 @@ export class FilePlan {
   add(files: readonly SettingsFile[]): void {
     const planned = files.map(({ path, syntax, entries, note }) =>
       naming(path, (): PlannedFile => {
-        const known = this.#files.get(path) ?? this.#restored(path)
+        const spelled = this.#spelling(path)
+        const known = this.#files.get(spelled) ?? this.#restored(spelled)
         const wanted = [...known.wanted, ...entries]
-        return { ...known, wanted, edit: edited(known.original, syntax, wanted), notes: note ? [note] : [] }
+        const holdsToken =
+          known.holdsToken || entries.some(({ text }) => hasSecret(typeof text === 'string' ? text : text(undefined)))
+        if (holdsToken) refuseSharedFile(known.file)
+        return { ...known, wanted, holdsToken, edit: edited(known.original, syntax, wanted), notes: note ? [note] : [] }
       }),
     )
     for (const one of planned) this.#files.set(one.file.path, one)
@@ -68,12 +83,19 @@ export class FilePlan {
     })
   }
 
+  /** Variables may name one file in different cases of letters on Windows. */
+  #spelling(path: string): string {
+    const known = process.platform === 'win32' ? [...this.#files.keys(), ...Object.keys(this.#journal.files)] : []
+    return known.find((one) => one.toLowerCase() === path.toLowerCase()) ?? path
+  }
+
   #restored(path: string): PlannedFile {
     const file = openUserFile(path)
     const last = this.#journal.files[path]
     const { text, kept } = last ? reverted(file.text, last) : { text: file.text, kept: [] }
     const notes = kept.map((name) => `You have changed ${name} since, so it stays.`)
-    return { file, original: text, edit: undefined, wanted: [], notes }
+    const holdsToken = last?.entries.some(({ after }) => hasSecret(after) && text?.includes(after)) ?? false
+    return { file, original: text, edit: undefined, wanted: [], holdsToken, notes }
   }
 }
 
@@ -81,16 +103,22 @@ export function plannedText({ edit, original }: PlannedFile): string | undefined
   return edit?.after ?? original
 }
 
-/** After each of these steps, the journal can undo what the file holds. */
+/** After each of these steps, the journal can undo what the file holds. The file is private before it gets a token. */
 function write(planned: PlannedFile, journal: ConnectJournal, home: Home): void {
-  const { file, original, edit } = planned
+  const { file, original, edit, holdsToken } = planned
   const isChanged = plannedText(planned) !== file.text
   journal.folders = [...new Set([...journal.folders, ...missingFolders(file.path)])]
+  const access =
+    journal.files[file.path]?.access ??
+    (holdsToken && file.text !== undefined ? formerAccess(file.path, home) : undefined)
   if (isChanged && original !== file.text) writeUserFile(file, edit ? (original ?? '') : original)
-  if (edit) journal.files[file.path] = edit
+  if (edit) journal.files[file.path] = { ...edit, ...(holdsToken && access !== undefined && { access }) }
   else delete journal.files[file.path]
   writeJournal(home, journal)
+  if (holdsToken && file.text === undefined) writeUserFile(file, '')
+  if (holdsToken) makePrivate(file.path, home)
   if (isChanged && edit) writeUserFile(file, edit.after)
+  if (!holdsToken && access !== undefined && plannedText(planned) !== undefined) restoreAccess(file.path, access, home)
 }
 
 /** Names the file in the errors of working on it. */

@@ -1,8 +1,10 @@
 /** Shows planned changes without secrets. Only the entries that change are shown, since the rest of a line may hold other passwords. */
-import { printable } from '../client.js'
 import type { FileEdit } from './edits.js'
 import type { ConnectJournal } from './journal.js'
 import { type PlannedFile, plannedText } from './plan.js'
+import { withoutSecrets } from './secrets.js'
+
+export { withoutSecrets }
 
 export interface FilePreview {
   path: string
@@ -12,14 +14,15 @@ export interface FilePreview {
   notes: string[]
 }
 
-const HIDDEN = '***'
+const MADE_PRIVATE = 'It holds a token, so other users can no longer read it.'
 /** A large fleet has entries for each of its addresses. */
 const MAX_LINES = 40
 
 export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePreview {
   const { file, edit } = planned
   const text = plannedText(planned)
-  if (text === file.text) return { path: file.path, action: 'keep', lines: [], notes: edit ? [] : planned.notes }
+  const closing = planned.holdsToken && file.isReadByOthers ? [MADE_PRIVATE] : []
+  if (text === file.text) return { path: file.path, action: 'keep', lines: [], notes: edit ? closing : planned.notes }
   const last = journal.files[file.path]
   const [old, now] = [
     [...linesOf(last, 'after'), ...linesOf(edit, 'before')],
@@ -32,15 +35,11 @@ export function previewOf(planned: PlannedFile, journal: ConnectJournal): FilePr
       .filter((line) => text?.includes(line))
       .map((line) => `+ ${line}`),
   ]
-  const isExposed = file.isReadByOthers && linesOf(edit, 'after').some((line) => withoutSecrets(line).includes(HIDDEN))
   return {
     path: file.path,
     action: file.text === undefined ? 'create' : text === undefined ? 'remove' : 'change',
     lines: text === undefined ? [] : lines.map(withoutSecrets),
-    notes: [
-      ...planned.notes,
-      ...(isExposed ? ['Other users may read this file, and your token in it; `chmod 600` prevents that.'] : []),
-    ],
+    notes: [...planned.notes, ...closing],
   }
 }
 
@@ -50,17 +49,8 @@ export function previewText({ path, action, lines, notes }: FilePreview): string
   return ['', `${path} (${action})`, ...[...lines.slice(0, MAX_LINES), ...more, ...notes].map((line) => `  ${line}`)]
 }
 
-/** Hides the credentials and the query of a URL, and whatever follows the name of a secret. */
-export function withoutSecrets(line: string): string {
-  return printable(
-    line
-      .replace(/:\/\/[^\s/]*@/g, `://${HIDDEN}@`)
-      .replace(/\?[^\s"]+/g, `?${HIDDEN}`)
-      .replace(/((?:tokens?|password|ident|"auth|_auth|auth_header)"?\s*[=:>]|authorization" ).*/i, `$1${HIDDEN}`),
-  )
-}
-
 function linesOf(edit: FileEdit | undefined, side: 'before' | 'after'): string[] {
+  if (edit?.after.startsWith('-----BEGIN CERTIFICATE')) return []
   const shown = edit?.entries.filter(({ isSection, after }) => !isSection || after.startsWith('[')) ?? []
   return shown.flatMap((entry) => entry[side]?.trimEnd().split(/\r?\n/) ?? [])
 }

@@ -44,7 +44,12 @@ function setupOf(format: Format, { name, connect }: PackageClient, preset: strin
     ...(preset !== undefined && { preset }),
     files: (target, machine) => {
       const otherSites = target.otherSites.slice(0, MAX_OTHER_SITES)
-      const client = clientsOf(format, { ...target, otherSites, folder: machine.home }).find((one) => one.name === name)
+      const client = clientsOf(format, {
+        ...target,
+        otherSites,
+        folder: machine.home,
+        platform: machine.platform,
+      }).find((one) => one.name === name)
       if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
       const files = filesOf(client, target.token !== undefined, machine)
       const [first] = files

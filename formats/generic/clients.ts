@@ -3,7 +3,7 @@
 import { fileAddress, shell } from '../../protocol/format/client-guide.js'
 import { type ClientRepository, only, type PackageClient } from '../../protocol/format/package-client.js'
 import { command } from '../../protocol/runtime/shell-command.js'
-import { SITE_CLIENTS } from './site/clients.js'
+import { siteClients } from './site/clients.js'
 import { isPresetName } from './site/presets.js'
 
 const ANY_FILE = { name: 'folder/file.bin', version: '', files: ['folder/file.bin'] }
@@ -18,7 +18,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const preset = repository.mirroredSite?.preset
   return [
     // The page of a file shows how to download that file.
-    ...(isPresetName(preset) && !repository.package ? SITE_CLIENTS[preset](repository) : []),
+    ...(isPresetName(preset) && !repository.package ? siteClients(preset, repository) : []),
     {
       name: 'curl',
       install: download(`curl ${reading}${command`-O ${address} --fail`}`),

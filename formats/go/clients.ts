@@ -16,7 +16,12 @@ const PROXY = 'GOPROXY'
 /** The file that `go env -w` writes. */
 const GO_ENV: ClientFile = {
   syntax: 'ini',
-  places: ['$GOENV', { os: 'darwin', path: '~/Library/Application Support/go/env' }, '$XDG_CONFIG_HOME/go/env'],
+  places: [
+    '$GOENV',
+    { os: 'darwin', path: '~/Library/Application Support/go/env' },
+    { os: 'win32', path: '$APPDATA/go/env' },
+    '$XDG_CONFIG_HOME/go/env',
+  ],
 }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
@@ -35,7 +40,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         ...only('guide', { variable: PROXY, value: proxy + fallback, inCi: true }),
         // `cairn connect` does not write this entry, which hands the token to other programs, and to every port of the host.
         !isPublic && {
-          file: { name: '~/.netrc' },
+          file: { name: repository.platform === 'win32' ? '~/_netrc' : '~/.netrc' },
           value: `machine ${hostname} login ${user} password ${token}`,
           isCredential: true,
         },

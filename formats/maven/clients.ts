@@ -34,8 +34,20 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
 
 type WantedArtifact = Record<'group' | 'artifact' | 'version', string>
 
+/** No entry in the settings of Maven or Gradle adds an authority to Java's list without replacing that. */
+function trustNote({ authorities, host, platform }: ClientRepository): { note?: string } {
+  if (authorities === undefined) return {}
+  const store = { win32: 'Windows-ROOT', darwin: 'KeychainStore' }[platform]
+  const option = store ? `, or put -Djavax.net.ssl.trustStoreType=${store} into JAVA_TOOL_OPTIONS` : ''
+  return {
+    note: `Java may not know the certificate authority of ${host}. If so, add it with \`keytool -importcert -cacerts\`${option}.`,
+  }
+}
+
 function maven(repository: ClientRepository, wanted: WantedArtifact): PackageClient {
   const { base, key, user, token, folder } = repository
+  // mvn.cmd keeps a path with spaces together in quotation marks, and the script for other systems does not.
+  const runSettings = repository.platform === 'win32' ? `"${folder}/${RUN_SETTINGS}"` : `${folder}/${RUN_SETTINGS}`
   const server = (id: string, password = token): ClientSetting => ({
     file: SETTINGS,
     key: ['settings', 'servers', `server id=${id}`],
@@ -52,7 +64,7 @@ function maven(repository: ClientRepository, wanted: WantedArtifact): PackageCli
     settings: [
       { file: { syntax: 'xml', name: 'pom.xml' }, key: ['repositories', `repository id=${key}`], value: { url: base } },
       { ...server(key), only: ['guide', 'run'] },
-      ...only('run', mirror(key, '*'), { variable: 'MAVEN_ARGS', value: `-s ${folder}/${RUN_SETTINGS}` }),
+      ...only('run', mirror(key, '*'), { variable: 'MAVEN_ARGS', value: `-s ${runSettings}` }),
       ...only('connect', ...Object.entries(MIRRORS).flatMap(([id, of]) => [mirror(id, of), server(id)])),
       // Maven finds the server by the id that the project gives to the repository, which is its key in the guide.
       ...destinationsOf(repository).map((one) => server(one.key, one.token)),
@@ -70,6 +82,7 @@ function maven(repository: ClientRepository, wanted: WantedArtifact): PackageCli
     ciToken: '${env.CAIRN_TOKEN}',
     connect: {
       programs: ['mvn'],
+      ...trustNote(repository),
       publishes: 'separately',
       sources: async (ask) => (await import('./sources.js')).mavenSources(ask),
     },
@@ -97,6 +110,7 @@ function gradle(repository: ClientRepository, { group, artifact, version }: Want
     ciToken: '${System.getenv("CAIRN_TOKEN")}',
     connect: {
       programs: ['gradle'],
+      ...trustNote(repository),
       publishes: 'separately',
       sources: async (ask) => (await import('./sources.js')).gradleSources(ask),
     },

@@ -17,12 +17,14 @@ import { command } from '../../protocol/runtime/shell-command.js'
 import { keyAt, oldYarnTravelSettings, yarnTravelSettings } from './travel.js'
 
 const NPMRC: ClientFile = { syntax: 'ini', places: [movedNpmrc, '~/.npmrc'] }
+/** On Windows, npm alone prefers the variable HOME to the user's profile. */
+const OWN_NPMRC: ClientFile = { syntax: 'ini', places: [movedNpmrc, { os: 'win32', path: '$HOME/.npmrc' }, '~/.npmrc'] }
 const PROJECT_NPMRC: ClientFile = { syntax: 'ini', name: '.npmrc, in the project' }
 const YARNRC: ClientFile = { syntax: 'words', places: ['~/.yarnrc'] }
 const YARNRC_YML: ClientFile = { syntax: 'yaml', places: ['~/.yarnrc.yml'] }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { base, hostname, isHttp, isPublic, sendsToken, package: asked = ANY_PACKAGE } = repository
+  const { base, hostname, isHttp, isPublic, sendsToken, authorities, package: asked = ANY_PACKAGE } = repository
   const token = ownToken(repository)
   const destinations = destinationsOf(repository)
   const apart = destinations.filter((one) => one.base !== base)
@@ -35,8 +37,15 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const logIn = [{ base, token }, ...apart].map(
     (one): ValueSetting => ({ ...npmSetting(keyAt(one.base, '_authToken'), one.token), isCredential: true }),
   )
+  const trust = (file: ClientFile, key: string): ValueSetting[] =>
+    authorities === undefined ? [] : [{ file, key, value: authorities, ifAbsent: true }]
   // Without it npm follows the addresses in a lock file that was made with another registry or node.
-  const npm = [registry, ...logIn, { variable: 'npm_config_replace_registry_host', value: 'always' }]
+  const npm: ValueSetting[] = [
+    registry,
+    ...logIn,
+    { variable: 'npm_config_replace_registry_host', value: 'always' },
+    ...trust(NPMRC, 'cafile'),
+  ]
   const alwaysAuth = keyAt(base, 'always-auth')
   // pnpm and Yarn 4 refuse versions that are less than a day old, except for packages that are listed in a setting.
   const recent = command`--json ${JSON.stringify([asked.name])}`
@@ -47,6 +56,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     server,
     { command: `yarn config set -H npmPreapprovedPackages ${recent}` },
     isHttp && whitelist,
+    ...trust(YARNRC_YML, 'httpsCaFilePath'),
     { ...yarnSetting('npmAuthToken', token), isCredential: true },
     // Without it Yarn 4 sends the token only when it publishes.
     sendsToken && { ...yarnSetting('npmAlwaysAuth', true), isCredential: true },
@@ -78,7 +88,12 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     sources,
   })
   return [
-    { name: 'npm', settings: npm, ...adding('npm', 'install'), connect: connect('npm') },
+    {
+      name: 'npm',
+      settings: npm.map((one) => (one.file ? { ...one, file: OWN_NPMRC } : one)),
+      ...adding('npm', 'install'),
+      connect: connect('npm'),
+    },
     {
       name: 'pnpm',
       settings: [...npm, { command: `pnpm config set minimumReleaseAgeExclude ${recent}` }],
@@ -98,6 +113,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       settings: [
         { ...registry, command: `yarn config set registry ${url}` },
         ...logIn,
+        ...trust(NPMRC, 'cafile'),
         // Without it Yarn 1 sends the token only for packages with a scope.
         !isPublic && {
           file: NPMRC,
@@ -140,5 +156,5 @@ function yarnSetting(key: string, value: string | boolean | string[]): ValueSett
 
 /** npm takes the variable in both cases of letters, and expands a tilde in it. */
 function movedNpmrc({ environment, home }: UserMachine): string | undefined {
-  return (environment.NPM_CONFIG_USERCONFIG || environment.npm_config_userconfig)?.replace(/^~(?=\/)/, () => home)
+  return (environment.NPM_CONFIG_USERCONFIG || environment.npm_config_userconfig)?.replace(/^~(?=[\\/])/, () => home)
 }

@@ -20,7 +20,11 @@ const ANY_IMAGE = { name: 'image', version: 'latest' }
 const DOCKER_CONFIG: ClientFile = { syntax: 'json', places: ['$DOCKER_CONFIG/config.json', '~/.docker/config.json'] }
 const PODMAN_AUTH: ClientFile = {
   syntax: 'json',
-  places: ['$REGISTRY_AUTH_FILE', '$XDG_CONFIG_HOME/containers/auth.json'],
+  places: [
+    '$REGISTRY_AUTH_FILE',
+    { os: 'linux', path: '$XDG_CONFIG_HOME/containers/auth.json' },
+    '~/.config/containers/auth.json',
+  ],
 }
 /** The leading digits let the user's other files override this one. */
 const PODMAN_REGISTRIES: ClientFile = { places: ['~/.config/containers/registries.conf.d/00-cairn-connect.conf'] }
@@ -59,6 +63,8 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     publish: shell(`${name} tag image:latest ${pushed}`, `${name} push${option} ${pushed}`),
   })
   const note = `Name images ${images}/IMAGE. Mirrors and insecure registries are settings of Docker's daemon, which is left alone.`
+  const isLinux = repository.platform === 'linux'
+  const inMachine = `Name images ${images}/IMAGE. Podman reads mirrors and insecure registries in its virtual machine, which is left alone.`
   return [
     {
       ...engine('docker'),
@@ -91,7 +97,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     {
       ...engine('podman', unverified),
       settings: [
-        { file: PODMAN_REGISTRIES, value: podmanRegistries(repository) },
+        isLinux && { file: PODMAN_REGISTRIES, value: podmanRegistries(repository) },
         logIn('podman', unverified),
         entry(PODMAN_AUTH, host, token),
         ...destinationsOf(repository).map((one) => entry(PODMAN_AUTH, `${host}/${one.key}`, one.token)),
@@ -100,6 +106,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         programs: ['podman', 'buildah', 'skopeo'],
         publishes: 'as-it-reads',
         keepsOtherSources: true,
+        ...(!isLinux && { note: inMachine, refusal: () => (sendsToken ? undefined : inMachine) }),
         sources: async (ask) => (await import('./sources.js')).podmanSources(ask),
       },
     },
@@ -117,5 +124,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
 function helperRefusal(host: string, machine: UserMachine): string | undefined {
   const helpers = helpersSchema.safeParse(jsonIn(machine.read(pathOf(DOCKER_CONFIG, machine)))).data
   const hasHelper = helpers?.credsStore || helpers?.credHelpers?.[host]
-  return hasHelper ? `Docker keeps its credentials in a helper, so run \`docker login ${host}\`` : undefined
+  return hasHelper
+    ? `Docker keeps its credentials in a helper, so run \`docker login ${host}\` with a token as the password`
+    : undefined
 }

@@ -12,19 +12,34 @@ import {
   type PublishDestination,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
+import { pathOf } from '../../protocol/format/settings-place.js'
 import { command } from '../../protocol/runtime/shell-command.js'
 
 /** PyPI's clients send this name with a token. */
 const USER = '__token__'
+const IN_LIBRARY = 'Library/Application Support/pip'
 const PIP_CONF: ClientFile = {
   syntax: 'python-ini',
   places: [{ path: '$PIP_CONFIG_FILE', ifExists: true }, ownPipConf],
 }
 const PYPIRC: ClientFile = { syntax: 'python-ini', places: ['~/.pypirc'] }
-const UV_TOML: ClientFile = { syntax: 'toml', places: ['$UV_CONFIG_FILE', '$XDG_CONFIG_HOME/uv/uv.toml'] }
+const UV_TOML: ClientFile = {
+  syntax: 'toml',
+  places: ['$UV_CONFIG_FILE', { os: 'win32', path: '$APPDATA/uv/uv.toml' }, '$XDG_CONFIG_HOME/uv/uv.toml'],
+}
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
-  const { base, host, hostname, token, isHttp, authorized, package: asked = ANY_PACKAGE } = repository
+  const {
+    base,
+    host,
+    hostname,
+    token,
+    isHttp,
+    authorized,
+    authorities,
+    folder,
+    package: asked = ANY_PACKAGE,
+  } = repository
   const simple = `${base}/simple/`
   const index = authorized(simple, USER)
   const legacy = `${base}/legacy/`
@@ -48,6 +63,13 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
           variable: 'PIP_TRUSTED_HOST',
           ...(needsTrust && { inCi: true }),
         },
+        // pip before 24.2 does not know the system's store. It reads this file in the system's code page, so the user's name is left out.
+        authorities !== undefined && {
+          file: PIP_CONF,
+          key: ['global', 'cert'],
+          value: authorities.startsWith(`${folder}/`) ? `~${authorities.slice(folder.length)}` : authorities,
+          ifAbsent: true,
+        },
         // The section of a command overrides the global one.
         ...['install', 'download', 'wheel'].map((name): ValueSetting => ({ ...pipIndex(name), ifPresent: true })),
         ...twineSettings(destinations),
@@ -65,6 +87,8 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       name: 'uv',
       settings: [
         { file: UV_TOML, key: ['index default=true', 'url'], value: index, variable: 'UV_DEFAULT_INDEX', inCi: true },
+        // Newer versions call it system-certs, but older ones refuse a file with that name.
+        authorities !== undefined && { file: UV_TOML, key: 'native-tls', value: true },
         // Under `cairn run`, uv would send this token to wherever a build publishes.
         ...only('guide', { variable: 'UV_PUBLISH_TOKEN', value: token, isCredential: true, inCi: true }),
         ...uvPublishSettings(destinations, repository),
@@ -154,9 +178,12 @@ function explicitIndex(name: string, fields: Record<string, string>): ValueSetti
   }))
 }
 
-/** A new file would hide the settings of the one that pip reads now. On macOS, pip uses the system's folder only if that exists. */
-function ownPipConf({ home, configHome, exists }: UserMachine): string {
-  const onMac = `${home}/Library/Application Support/pip`
-  const usual = `${exists(onMac) ? onMac : `${configHome}/pip`}/pip.conf`
-  return [usual, `${home}/.pip/pip.conf`].find((path) => exists(path)) ?? usual
+/** A new file would hide the settings of the old one. On macOS, pip ignores XDG_CONFIG_HOME, and uses the system's folder if that exists. */
+function ownPipConf(machine: UserMachine): string {
+  const onMac = machine.exists(`${machine.home}/${IN_LIBRARY}`) ? `~/${IN_LIBRARY}` : '~/.config/pip'
+  const [usual, old] =
+    machine.platform === 'win32'
+      ? ['$APPDATA/pip/pip.ini', '~/pip/pip.ini']
+      : [`${machine.platform === 'darwin' ? onMac : '$XDG_CONFIG_HOME/pip'}/pip.conf`, '~/.pip/pip.conf']
+  return pathOf({ places: [{ path: usual, ifExists: true }, { path: old, ifExists: true }, usual] }, machine)
 }

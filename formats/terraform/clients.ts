@@ -14,27 +14,26 @@ import { servicesAt } from './discovery.js'
 import { kindOf } from './name.js'
 
 const ANY_MODULE: InstalledPackage = { name: 'your-team/network/aws', version: '1.0.0' }
-const SETTINGS: ClientFile = {
-  name: '~/.terraformrc',
-  temporary: { name: 'cairn.tfrc', variable: 'TF_CLI_CONFIG_FILE' },
-}
+const TEMPORARY = { name: 'cairn.tfrc', variable: 'TF_CLI_CONFIG_FILE' }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
   const { base, host, user, token, isHttp, sendsToken, package: asked = ANY_MODULE } = repository
+  const name = repository.platform === 'win32' ? '$APPDATA/terraform.rc' : '~/.terraformrc'
+  const file: ClientFile = { name, temporary: TEMPORARY }
   const upload = `curl -f -u ${user}:${token} -T`
   const source = sourceHost(base)
-  const logIn = (at: string): ClientSetting => ({ file: SETTINGS, value: credentials(at, token), isCredential: true })
+  const logIn = (at: string): ClientSetting => ({ file, value: credentials(at, token), isCredential: true })
   return [
     {
       name: 'terraform, tofu',
       settings: [
-        { file: SETTINGS, value: hostBlock(base).join('\n') },
+        { file, value: hostBlock(base).join('\n') },
         sendsToken && logIn(source),
         // A network mirror gets the credentials of its own host, which cannot be an IPv6 address.
         ...only('run', !host.startsWith('[') && logIn(host)),
       ],
       ...(sendsToken && {
-        ci: shell(`printf '${credentials(source, '%s')}\\n' "${SHELL_TOKEN}" >> ${SETTINGS.name}`),
+        ci: shell(`printf '${credentials(source, '%s')}\\n' "${SHELL_TOKEN}" >> ${name}`),
       }),
       publish: shell(
         'tar -czf module.tar.gz --exclude=.git --exclude=.terraform --exclude="*.tfstate*" -C network .',
@@ -43,9 +42,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       ),
       install: linesOf('main.tf', ...usage(source, asked)),
     },
-    ...(isHttp
-      ? []
-      : [{ name: 'network mirror', settings: [{ file: SETTINGS, value: mirrorBlock(base).join('\n') }] }]),
+    ...(isHttp ? [] : [{ name: 'network mirror', settings: [{ file, value: mirrorBlock(base).join('\n') }] }]),
   ]
 }
 

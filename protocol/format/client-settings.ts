@@ -20,8 +20,10 @@ export function clientsOf(format: Format, known: KnownOfRepository): PackageClie
 
 function clientRepository({ token, ...known }: KnownOfRepository): ClientRepository {
   // A registry takes a token with any user name.
-  const { base, user = 'token', sendsToken = token !== undefined } = known
+  const { base, platform = 'linux', user = 'token', sendsToken = token !== undefined } = known
   const { host, hostname, protocol } = new URL(base)
+  // Most settings files take a backslash for an escape, and Windows takes both kinds of slash.
+  const portable = (path: string): string => (platform === 'win32' ? path.replaceAll('\\', '/') : path)
   return {
     host,
     hostname,
@@ -36,8 +38,10 @@ function clientRepository({ token, ...known }: KnownOfRepository): ClientReposit
     site: base.replace(/\/repository\/.*/s, ''),
     otherSites: [],
     mirrors: [],
-    folder: '',
+    platform,
     ...known,
+    folder: portable(known.folder ?? ''),
+    authorities: known.authorities && portable(known.authorities),
   }
 }
 

@@ -41,6 +41,8 @@ export interface SetupTarget {
   /** The registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
   mirroredSite?: MirroredSite | undefined
+  /** The path of a file with all certificate authorities of the machine, if the node's is in none of the lists that clients bring along. */
+  authorities?: string | undefined
 }
 
 /** The user has asked to publish to repositories of the client's format. */
@@ -59,6 +61,7 @@ export interface UserMachine {
   /** XDG_CONFIG_HOME, or its default. */
   configHome: string
   platform: string
+  /** On Windows, each variable also stands under its name in capital letters. */
   environment: Readonly<Record<string, string | undefined>>
   exists(path: string): boolean
   /** Returns '' for a missing file. */

@@ -79,7 +79,7 @@ export interface ClientFile {
 }
 
 /**
- * A path begins with `~`, or with a `$VARIABLE`, in which case it applies only if that is set. `$XDG_CONFIG_HOME` has its usual default.
+ * A path begins with `~`, or with a `$VARIABLE`, in which case it applies only if that is set. `$XDG_CONFIG_HOME` and `$APPDATA` have their defaults.
  * A function is for rules that a path cannot express.
  */
 export type SettingsPlace =
@@ -125,8 +125,12 @@ export interface ClientRepository {
   /** For `cairn connect`: the registries that repositories of this format stand in for. */
   mirrors: readonly { registry: string; key: string }[]
   mirroredSite?: MirroredSite | undefined
-  /** For `cairn run`: the folder of the temporary files. For `cairn connect`: the user's home. */
+  /** For `cairn run`: the folder of the temporary files. For `cairn connect`: the user's home. It has forward slashes on Windows, too. */
   folder: string
+  /** The user's system, as Node names it. The guide has only 'linux' and 'win32'. */
+  platform: string
+  /** For `cairn connect`: the path of the machine's certificate authorities, if the client's own list lacks that of the node. */
+  authorities?: string | undefined
 }
 
 /** A repository to which the user has asked to publish, with its URL and the token for that. */

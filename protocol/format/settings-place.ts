@@ -17,7 +17,11 @@ function pathAt(place: SettingsPlace, machine: UserMachine): string | undefined 
   if (typeof place === 'function') return place(machine)
   const { path, os = machine.platform, ifExists = false } = typeof place === 'string' ? { path: place } : place
   const [start = '', ...rest] = path.split('/')
-  const folders: Record<string, string> = { '~': machine.home, $XDG_CONFIG_HOME: machine.configHome }
+  const folders: Record<string, string> = {
+    '~': machine.home,
+    $XDG_CONFIG_HOME: machine.configHome,
+    $APPDATA: machine.environment.APPDATA || `${machine.home}/AppData/Roaming`,
+  }
   const folder = folders[start] ?? (start.startsWith('$') ? machine.environment[start.slice(1)] || undefined : start)
   if (folder === undefined || os !== machine.platform) return undefined
   const found = [folder, ...rest].join('/')

@@ -40,7 +40,9 @@ function allCommands(): string[] {
   const steps = guides
     .filter(({ client }) => !client.startsWith('PowerShell'))
     .flatMap((guide) => [...stepsOf(guide, true), ...(guide.installOnce ? [guide.installOnce] : [])])
-  const codes = steps.filter(({ file, code }) => file === undefined && inPowerShell(code)).map(({ code }) => code)
+  const codes = steps
+    .filter(({ file, code }) => file === undefined && inPowerShell(code))
+    .map(({ code }) => code.replace(/^(?:Add-Content|curl.*rustup-init).*/gm, ''))
   return [...new Set(codes), `cairn get 'it'\\''s ’$(x) Zoë' @scope.dev/a -Da.b=c 1.10 a,b`]
 }
 

@@ -11,26 +11,20 @@ import {
   only,
   type PackageClient,
 } from '../../../protocol/format/package-client.js'
-import { command } from '../../../protocol/runtime/shell-command.js'
 import type { PresetName } from './presets.js'
+import { profileRefusal, profileSettings, type SiteVariables, shellFilesOf, variableSettings } from './variables.js'
 
-type Variables = Record<string, string>
+type ToolOnPlatform = (platform: string) => PackageClient
 
-const VARIABLES: ClientFile = { syntax: 'lines', places: ['$XDG_CONFIG_HOME/cairn/variables.sh'] }
-const IN_SHELL = `"\${XDG_CONFIG_HOME:-$HOME/.config}/cairn/variables.sh"`
-const READ_VARIABLES = `[ ! -r ${IN_SHELL} ] || . ${IN_SHELL}`
-const existing = (...paths: string[]) => paths.map((path) => ({ path, ifExists: true as const }))
-/** What a login shell reads, what other shells of bash read, and what zsh reads. A machine without one of the latter gets the line once. */
-const PROFILES: readonly ClientFile[] = [
-  [],
-  existing('~/.bashrc'),
-  existing('$ZDOTDIR/.zshenv', '$ZDOTDIR/.zshrc', '~/.zshenv', '~/.zshrc'),
-].map((own) => ({ syntax: 'lines', places: [...own, ...existing('~/.bash_profile', '~/.bash_login'), '~/.profile'] }))
-/** Variables with the credentials of several servers, of which the user's own must stay. */
-const SEPARATORS: Variables = { DENO_AUTH_TOKENS: ';' }
+const NOT_ON_WINDOWS: Record<string, string> = {
+  nvm: 'nvm for Windows is another program, which takes a mirror with `nvm node_mirror` and cannot log in',
+  brew: 'Homebrew does not run on Windows',
+}
 const DOWNLOADER_FLAG = 'common --experimental_downloader_config='
+/** Bazel takes a backslash for an escape, so this line is PowerShell's own. */
+const BAZELRC_ON_WINDOWS = `Add-Content "$HOME/.bazelrc" "${DOWNLOADER_FLAG}'$($HOME.Replace('\\', '/'))/.bazel-downloader'"`
 
-export const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => PackageClient[]> = {
+const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => (PackageClient | ToolOnPlatform)[]> = {
   node: ({ base, authorized, token, sendsToken, isPublic }) => [
     // nvm refuses an address with credentials. It sends its header to the site of io.js as well, so that site is replaced, too.
     tool(
@@ -43,11 +37,11 @@ export const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => 
     // node-gyp 12 fails at an address with credentials, and has no other way to log in.
     ...(isPublic ? [tool('node-gyp', { NODEJS_ORG_MIRROR: base }, 'npm rebuild')] : []),
   ],
-  rustup: ({ base, authorized }) => [
+  rustup: ({ base, authorized, platform }) => [
     tool(
       'rustup',
       { RUSTUP_DIST_SERVER: authorized(base), RUSTUP_UPDATE_ROOT: `${authorized(base)}/rustup` },
-      'curl -fsS "$RUSTUP_UPDATE_ROOT/rustup-init.sh" | sh -s -- -y   # on a machine without rustup\nrustup toolchain install stable',
+      `${platform === 'win32' ? 'curl -fsSO "$RUSTUP_UPDATE_ROOT/dist/x86_64-pc-windows-msvc/rustup-init.exe" && ./rustup-init.exe -y' : 'curl -fsS "$RUSTUP_UPDATE_ROOT/rustup-init.sh" | sh -s -- -y'}   # on a machine without rustup\nrustup toolchain install stable`,
     ),
   ],
   'uv-python': ({ base, authorized }) => [
@@ -98,39 +92,34 @@ export const SITE_CLIENTS: Record<PresetName, (repository: ClientRepository) => 
   homebrew: ({ base, authorized }) => [tool('brew', { HOMEBREW_API_DOMAIN: authorized(base) }, 'brew install jq')],
 }
 
+export function siteClients(preset: PresetName, repository: ClientRepository): PackageClient[] {
+  return SITE_CLIENTS[preset](repository).map((one) => (typeof one === 'function' ? one(repository.platform) : one))
+}
+
 /** The first variable has the address. */
 function tool(
   name: string,
-  variables: Variables,
+  variables: SiteVariables,
   install: string,
-  credentials: Variables | false = false,
-): PackageClient {
+  credentials: SiteVariables | false = false,
+): ToolOnPlatform {
   const [address = ''] = Object.keys(variables)
-  return {
+  return (platform) => ({
     name,
     settings: [
-      ...settingsFor(variables),
-      ...settingsFor(credentials || {}).map((setting): ClientSetting => ({ ...setting, isCredential: true })),
-      ...only('connect', ...PROFILES.map((file) => ({ file, key: READ_VARIABLES, value: READ_VARIABLES }))),
+      ...variableSettings(variables, platform),
+      ...variableSettings(credentials || {}, platform).map(
+        (setting): ClientSetting => ({ ...setting, isCredential: true }),
+      ),
+      ...profileSettings(platform),
     ],
     install: shell(install),
     connect: {
       programs: [name],
-      note: 'New shells have these variables. Type `. ~/.config/cairn/variables.sh` in those that are open.',
+      note: shellFilesOf(platform).note,
+      refusal: (machine) => (machine.platform === 'win32' && NOT_ON_WINDOWS[name]) || profileRefusal(machine),
       sources: async (_, { environment }) => addressesIn(environment[address]),
     },
-  }
-}
-
-function settingsFor(variables: Variables): ClientSetting[] {
-  return Object.entries(variables).flatMap(([variable, value]): ClientSetting[] => {
-    const separator = SEPARATORS[variable]
-    const others = separator ? `"\${${variable}:+${separator}$${variable}}"` : ''
-    const line = `export ${variable}=${command`${value}`}${others}`
-    return [
-      { variable, value, command: line, ...(separator && { separator }) },
-      ...only('connect', { file: VARIABLES, key: `export ${variable}=`, value: line }),
-    ]
   })
 }
 
@@ -167,9 +156,14 @@ function bazel(repository: ClientRepository): PackageClient {
     name: 'bazel',
     settings: [
       { file: downloader, value: rewrites.join('\n') },
-      ...only('run', { file: rc, key: DOWNLOADER_FLAG, value: `${DOWNLOADER_FLAG}${folder}/downloader` }),
+      ...only('run', { file: rc, key: DOWNLOADER_FLAG, value: `${DOWNLOADER_FLAG}"${folder}/downloader"` }),
       ...only('connect', { file: rc, key: DOWNLOADER_FLAG, value: `${DOWNLOADER_FLAG}"${folder}/.bazel-downloader"` }),
-      ...only('guide', { command: `echo "${DOWNLOADER_FLAG}$HOME/.bazel-downloader" >> ~/.bazelrc` }),
+      ...only('guide', {
+        command:
+          repository.platform === 'win32'
+            ? BAZELRC_ON_WINDOWS
+            : `echo "${DOWNLOADER_FLAG}$HOME/.bazel-downloader" >> ~/.bazelrc`,
+      }),
     ],
     install: shell('bazel fetch //...'),
     connect: {

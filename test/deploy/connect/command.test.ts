@@ -51,7 +51,7 @@ describe('cairn connect', () => {
   })
   after(() => fleet.close())
 
-  it('a linked file keeps its bytes and mode through a move and an undo, and no token is shown', async () => {
+  it('a linked file is private while it holds a token, and gets its bytes and mode back after a move and an undo', async () => {
     for (const start of ['\xef\xbb\xbf; caf\xc3\xa9\r\n', '; caf\xe9\r\n']) {
       const home = await newHome(fleet.dir)
       const original = `${start}registry=https://me:earlier@old.test/`
@@ -60,8 +60,10 @@ describe('cairn connect', () => {
       await symlink('kept', join(home, '.npmrc'))
       for (const [i, url] of fleet.nodeUrls.slice(0, 2).entries()) {
         const { output } = await connect(home, ['--node', `node-${i + 1}`])
-        assert.match(output, /- registry=.*\+ registry=.*Other users may read/s)
+        assert.match(output, /- registry=.*\+ registry=/s)
+        assert.equal(output.includes('other users can no longer read it'), i === 0)
         assert.ok(!output.includes(token) && !output.includes('earlier'))
+        assert.equal((await stat(join(home, 'kept'))).mode & 0o777, 0o600)
         const base = `${url}/repository/npm-all/`
         assert.equal(await npmrc(home), `${start}registry=${base}\r\n${base.slice(5)}:_authToken=${token}`)
       }

@@ -1,0 +1,42 @@
+/**
+ * Several clients bring their own list of certificate authorities, which lacks that of a company or its proxy. If only the system's store
+ * vouches for a node, those clients get a file with all the authorities that this machine trusts.
+ */
+import { once } from 'node:events'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { connect } from 'node:tls'
+import type { SettingsFile } from '../../protocol/format/client-setup.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
+import { trustedAuthorities } from '../../protocol/runtime/outbound/authorities.js'
+import { bareHost } from '../../protocol/runtime/outbound/no-proxy.js'
+import { isUnknownAuthority, openTcp } from '../../protocol/runtime/outbound/sockets.js'
+import { connections } from '../connections.js'
+import { cairnFolder, type Home } from '../platform/home.js'
+
+const HANDSHAKE_MS = 15_000
+
+/** Returns undefined if the clients need no such file for this address. */
+export async function authoritiesFile(site: string, home: Home): Promise<SettingsFile | undefined> {
+  const url = new URL(site)
+  if (url.protocol !== 'https:' || !(await isUnknownToNode(url))) return undefined
+  const all = await trustedAuthorities(process.env, process.platform)
+  const distinct = new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem.replaceAll('\r', '')]))
+  return {
+    path: join(cairnFolder(home), 'authorities.pem'),
+    syntax: 'whole',
+    entries: [{ key: [], text: `${[...distinct.values()].join('\n')}\n` }],
+    note: `These are the authorities that this machine trusts, for clients whose own list lacks that of ${url.host}.`,
+  }
+}
+
+async function isUnknownToNode(url: URL): Promise<boolean> {
+  const signal = deadline(HANDSHAKE_MS)
+  const host = bareHost(url.hostname)
+  const socket = await openTcp(url, await connections.proxyTo(url), signal).catch(() => undefined)
+  if (!socket) return false
+  const secure = connect({ socket, host, ...(isIP(host) === 0 && { servername: host }) })
+  return once(secure, 'secureConnect', { signal })
+    .then(() => false, isUnknownAuthority)
+    .finally(() => secure.destroy())
+}
