@@ -8,19 +8,10 @@ import { rootRoute } from '../protocol/format/root-route.js'
 import { ask, read, write } from '../protocol/format/route.js'
 import { json } from '../protocol/http/reply.js'
 import { readCollaborators, readVisibility, setAccess } from './npm/access.js'
-import {
-  changeProfile,
-  login,
-  loginByBrowser,
-  logout,
-  ok,
-  readProfile,
-  readUser,
-  readUserPackages,
-  whoami,
-} from './npm/account.js'
+import { changeProfile, login, logout, ok, readProfile, readUser, readUserPackages, whoami } from './npm/account.js'
 import { provenance } from './npm/attested.js'
 import { bareFiles } from './npm/bare-file.js'
+import { beginBrowserLogin, DONE_PATH, finishBrowserLogin } from './npm/browser-login.js'
 import { packageClients } from './npm/clients.js'
 import { facts } from './npm/facts.js'
 import { grammar } from './npm/grammar.js'
@@ -57,9 +48,12 @@ export const npm: Format = {
   sign: { letters: 'npm', colour: '#b82a28' },
   nexus,
   hashes: ['sha1', 'sha512'],
-  rootRoutes: [rootRoute('POST', '/-/npm/v1/oidc/token/exchange/package/:package*', exchangeToken)],
+  rootRoutes: [
+    rootRoute('POST', '/-/npm/v1/oidc/token/exchange/package/:package*', exchangeToken),
+    rootRoute('GET', DONE_PATH, finishBrowserLogin),
+  ],
   logins: [
-    rootRoute('POST', '/-/v1/login', loginByBrowser),
+    rootRoute('POST', '/-/v1/login', beginBrowserLogin),
     rootRoute('PUT', '/-/user/:user', login),
     rootRoute('PUT', '/-/user/:user/-rev/:rev', login),
   ],

@@ -27,6 +27,7 @@ import { upstreamsFeature } from './packages/upstream/feature.js'
 import { ciFeature } from './people/ci/feature.js'
 import { peopleFeature } from './people/feature.js'
 import { identityFeature } from './people/identity/feature.js'
+import { machinesFeature } from './people/machines/feature.js'
 import { scimFeature } from './people/scim/feature.js'
 import { advisoriesFeature, advisoryListsFeature } from './protection/advisories/feature.js'
 import { assessmentFeature } from './protection/assessment/feature.js'
@@ -60,6 +61,7 @@ export const FEATURES = new PrimaryFeatures<GivenParts>()
   .add(identityFeature)
   .add(ciFeature)
   .add(scimFeature)
+  .add(machinesFeature)
   .add(buildsFeature)
   .add(admissionFeature)
   .add(upstreamsFeature)

@@ -35,6 +35,8 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/jobs': 'operating/jobs',
   '/admin/leases': 'nodes/leases',
   '/admin/login': 'people/logging-in',
+  '/admin/machines': 'people/machines',
+  '/admin/connect': 'people/machines',
   '/admin/new/identity-provider': 'people/identity-providers',
   '/admin/new/notification': 'operating/messages',
   '/admin/new/repository': 'repositories/repositories',

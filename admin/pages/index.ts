@@ -29,6 +29,8 @@ import { whyPages } from './packages/why.js'
 import type { AdminPage } from './page.js'
 import { grantPages } from './people/grants.js'
 import { groupPages } from './people/groups.js'
+import { machineApprovalPages } from './people/machine-approval.js'
+import { machinePages } from './people/machines.js'
 import { notificationPages } from './people/notifications.js'
 import { repositoryAccessPages } from './people/repository-access.js'
 import { rightPages } from './people/rights.js'
@@ -158,6 +160,9 @@ export const areas: readonly Area[] = [
 ]
 
 /** These pages are opened by clicking the visitor's name, not from the navigation. */
-export const account: Area = { title: 'Your account', pages: [...tokenPages, ...rightPages, ...notificationPages] }
+export const account: Area = {
+  title: 'Your account',
+  pages: [...machinePages, ...machineApprovalPages, ...tokenPages, ...rightPages, ...notificationPages],
+}
 
 export const pages: readonly AdminPage[] = [...areas, account].flatMap((area) => area.pages)

@@ -1,7 +1,4 @@
-/**
- * The user's identity: whoami, log-in, log-out and profile. npm first tries to log in with a browser (POST /-/v1/login); after a 404 it
- * asks for the user name and password.
- */
+/** The user's identity: whoami, the log-in with a password, log-out and profile. */
 
 import type { UserRecord } from '../../protocol/contract/records/people.js'
 import type { RootCall } from '../../protocol/format/root-route.js'
@@ -23,10 +20,6 @@ export function userOf({ principal }: Pick<RouteCall<unknown>, 'principal'>): Us
 
 export async function whoami(call: RouteCall<unknown>): Promise<Reply> {
   return json({ username: userOf(call).name }, 200, NO_STORE)
-}
-
-export async function loginByBrowser(): Promise<Reply> {
-  throw new RegistryError('missing', 'There is no log-in by browser here; use a user name and password')
 }
 
 /** PUT /-/user/org.couchdb.user:{name}[/-rev/{rev}]. The reply contains a token. */

@@ -4,6 +4,7 @@
  */
 
 import type { TokenRecord } from '../../protocol/contract/records/people.js'
+import type { Principal } from '../../protocol/contract/records/principal.js'
 import type { RouteCall } from '../../protocol/format/route.js'
 import { empty, json, type Reply } from '../../protocol/http/reply.js'
 import { TOKEN_PREFIX } from '../../protocol/registry/access/token.js'
@@ -44,10 +45,12 @@ export async function createToken(call: RouteCall<unknown>): Promise<Reply> {
   for (const [field, sentence] of RESTRICTIONS) if (isRequested(sent[field])) throw invalid(sentence)
   if (sent.orgs_permission === 'read-write')
     throw invalid('Organisations are groups here, and a package client cannot change them (--orgs-permission)')
-  const scopes = scopesFor(sent, call.principal.token)
+  // The token that `cairn connect` or a browser has given to npm makes no others, so the password counts in its place.
+  const maker = call.principal.token?.machine?.role === 'client' ? withoutToken(call.principal) : call.principal
+  const scopes = scopesFor(sent, maker.token)
   const expiresInDays = daysOf(sent.expires)
   await checkPassword(call, user.name, sent.password)
-  const { value, token } = await call.accounts.createToken(call.principal, {
+  const { value, token } = await call.accounts.createToken(maker, {
     name: typeof sent.name === 'string' && sent.name !== '' ? sent.name : 'npm token',
     scopes,
     ...(expiresInDays === undefined ? {} : { expiresInDays }),
@@ -128,7 +131,11 @@ async function checkPassword(
 ): Promise<void> {
   if (typeof password !== 'string') throw new RegistryError('invalid', 'The body needs "password"')
   const probe = await accounts.login(user, password, 'npm token create')
-  await accounts.revokeToken(principal, probe)
+  await accounts.revokeToken(withoutToken(principal), probe)
+}
+
+function withoutToken({ name, user }: Principal): Principal {
+  return { name, user, token: undefined }
 }
 
 function daysOf(expires: unknown): number | undefined {

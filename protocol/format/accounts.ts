@@ -28,4 +28,25 @@ export interface Accounts {
   ): Promise<{ value: string; expiresInSeconds: number }>
   /** API tokens of the principal's user, without their values. */
   tokens(principal: Principal): TokenRecord[]
+  /** Only the primary has this. */
+  readonly browserLogins?: ClientBrowserLogins | undefined
+}
+
+/** A package client shows a code, which its user types into the console. The client's token can read, and publish where the user allows it. */
+export interface ClientBrowserLogins {
+  /** Throws `invalid` if the console takes no log-ins, because it has no https. */
+  begin(request: HttpRequest, client: { program: string; format: string; hostname?: string | undefined }): BegunLogin
+  /** The token's text, or undefined while the user has not decided. Throws `forbidden` if the log-in was denied or has expired. */
+  collect(secret: string, request: HttpRequest): Promise<string | undefined>
+}
+
+export interface BegunLogin {
+  /** The page at which the user types `code`. */
+  pageUrl: string
+  code: string
+  /** Only the client knows this, and asks with it for its token. */
+  secret: string
+  expiresInSeconds: number
+  /** The pause between such questions. */
+  intervalSeconds: number
 }

@@ -23,6 +23,9 @@ import type { UpstreamEndpointsParts } from '../../primary/packages/upstream/ups
 import { PrimaryAccounts } from '../../primary/people/accounts/accounts.js'
 import { Audit } from '../../primary/people/accounts/audit.js'
 import { PasswordHashes } from '../../primary/people/accounts/password.js'
+import type { BrowserLogins } from '../../primary/people/machines/browser-logins.js'
+import type { Machines } from '../../primary/people/machines/machines.js'
+import type { PublishRights } from '../../primary/people/machines/publishing.js'
 import type { Advisories } from '../../primary/protection/advisories/advisories.js'
 import type { Inventory } from '../../primary/protection/inventory/inventory.js'
 import type { RulesInForce } from '../../primary/protection/rules/in-force.js'
@@ -778,6 +781,9 @@ async function build({ pool }: TestDatabase) {
       keptIn: () => assert.fail('not used here'),
       awaitingApproval: () => assert.fail('not used here'),
     },
+    machines: over({}) as Machines,
+    publishing: over({}) as PublishRights,
+    browserLogins: over({}) as BrowserLogins,
     webhooks: over({}) as Webhooks,
     plugins: over({}) as OpenPlugins,
     subscriptions: () => assert.fail('not used here'),

@@ -7,7 +7,7 @@ export function credentialGuide({ audits }: Pick<PageContext, 'audits'>): Conten
   const ways: [purpose: string, way: Content][] = [
     [
       'Your own computer',
-      html`The tab Connect of a <a href="/browse">repository</a> makes a token, with the lines to paste.`,
+      html`<code>cairn connect</code> gives your <a href="${adminPath`/machines`}">machine</a> its tokens. The tab Connect of a <a href="/browse">repository</a> has the lines to paste.`,
     ],
     ['GitHub Actions, GitLab CI', html`With ${trusted}, which an administrator sets up, jobs need no stored secret.`],
     [

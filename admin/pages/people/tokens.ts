@@ -122,16 +122,16 @@ export function tokenTable(
   rotates = false,
 ): Content {
   const chosen = administers && items.length > 1 ? forms.selection('revoke', 'Revoke') : undefined
-  const rows = items.map(({ id, name, scopes, expires_at, replaced_by, last_used_at, last_used_from }) =>
+  const rows = items.map(({ id, name, scopes, machine, expires_at, replaced_by, last_used_at, last_used_from }) =>
     row(
-      html`${chosen?.box(id, name)}${name} <small>${id}</small>`,
+      html`${chosen?.box(id, name)}${name} <small>${id}</small>${machine?.role === 'made' && html` <small>made on ${machine.name}</small>`}`,
       scopeWords(scopes),
       expires_at === null
         ? 'never'
         : html`${replaced_by !== undefined && 'replaced; old value valid until '}${moment(expires_at)}`,
       last_used_at === undefined ? 'never' : html`${ago(last_used_at, nowMs)} <small>${last_used_from}</small>`,
       administers &&
-        html`<div class="actions">${rotates && replaced_by === undefined && rotateForm(id, name, forms)}${forms.form('revoke', { button: 'Revoke', of: id, hidden: { name }, label: `Revoke ${name}` })}</div>`,
+        html`<div class="actions">${rotates && replaced_by === undefined && machine?.role !== 'client' && rotateForm(id, name, forms)}${forms.form('revoke', { button: 'Revoke', of: id, hidden: { name }, label: `Revoke ${name}` })}</div>`,
     ),
   )
   return html`${table(['Token', 'May', 'Expires', 'Last used', ''], rows, 'There are no tokens.')}${chosen?.form}`

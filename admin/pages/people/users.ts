@@ -1,6 +1,8 @@
-/** Users: their accounts, groups, tokens and passkeys, and the ways to suspend or remove them. */
+/** Users: their accounts, groups, machines, tokens and passkeys, and the ways to suspend or remove them. */
+
 import type { z } from 'zod'
 import { grantList } from '../../../protocol/rest/shapes/grants.js'
+import { personalMachineList } from '../../../protocol/rest/shapes/machines.js'
 import { passkeyList } from '../../../protocol/rest/shapes/passkeys.js'
 import { tokenList, userList, userShape } from '../../../protocol/rest/shapes/records.js'
 import type { FieldBuilder } from '../../fields.js'
@@ -12,6 +14,7 @@ import { count } from '../../units.js'
 import { type AdminPage, adminPath, type FormResult, type FormSubmission, type PageContext } from '../page.js'
 import { grantCreation, grantEffects, grantHandlers } from './grant-form.js'
 import { grantSentences } from './grant-list.js'
+import { machineTable, revokeMachine } from './machines.js'
 import { rightsOf } from './rights.js'
 import { tokenTable } from './tokens.js'
 
@@ -60,6 +63,7 @@ const one: AdminPage = {
     const user = await rest.get(api`/users/${params.name ?? ''}`, userShape)
     const after = query.get('after')
     const tokens = await rest.find(api`/users/${user.username}/tokens`, tokenList, { after: after ?? undefined })
+    const machines = await rest.find(api`/users/${user.username}/machines`, personalMachineList)
     const passkeys = await rest.find(api`/users/${user.username}/passkeys`, passkeyList)
     return {
       title: user.username,
@@ -67,6 +71,7 @@ const one: AdminPage = {
       content: html`${userFacts(user, context)}
 <section><h2>Rights</h2>${await userRights(user, context)}</section>
 <section><h2>Groups</h2>${groupTable(user, context)}</section>
+${machines && machines.items.length > 0 && html`<section><h2>Machines</h2>${machineTable(machines.items, context)}</section>`}
 ${tokens && html`<section><h2>Tokens</h2>${tokenTable(tokens.items, context)}${pager(path, {}, tokens, after)}</section>`}
 ${passkeys && passkeys.items.length > 0 && html`<section><h2>Passkeys</h2>${passkeyTable(passkeys.items, context)}</section>`}
 ${administers && html`<section><h2>Account</h2>${accountForms(user, context)}</section>`}`,
@@ -112,6 +117,7 @@ ${administers && html`<section><h2>Account</h2>${accountForms(user, context)}</s
       await chosen((id) => rest.send('DELETE', api`/auth/tokens/${id}`))
       return `Revoked ${count(form.getAll('of').length, 'token')} of ${name}.`
     }),
+    machine: userChange(revokeMachine),
     passkey: userChange(async ({ rest, of }, name) => {
       await rest.send('DELETE', api`/users/${name}/passkeys/${of}`)
       return `Removed a passkey of ${name}.`

@@ -6,7 +6,7 @@
 import { archiveReader } from '../../../formats/contents.js'
 import { formats } from '../../../formats/index.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
-import type { Accounts } from '../../../protocol/format/accounts.js'
+import type { Accounts, ClientBrowserLogins } from '../../../protocol/format/accounts.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { errorFields, type Logger } from '../../../protocol/process/observe/log.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
@@ -70,8 +70,9 @@ export interface OpenRepositoriesParts {
   storage: PrimaryStorage
   access: {
     gate: Gate
-    accounts: { at(remote: string): Accounts; directory: { turn: SerialQueue } }
+    accounts: { at(remote: string, browserLogins: ClientBrowserLogins): Accounts; directory: { turn: SerialQueue } }
   }
+  browserLogins: { forClients: ClientBrowserLogins }
   upstreams: PrimaryUpstreams
   knownAdvisories: KnownAdvisories
   admission: Admission
@@ -135,7 +136,7 @@ export function openRepositories(
     publicUrls: settings.publicUrls,
     metadata: state,
     access: gate,
-    accounts: (remote) => accounts.at(remote),
+    accounts: (remote) => accounts.at(remote, parts.browserLogins.forClients),
     urlKeys: {
       fleet: storage.keys.fleet,
       own: () => ({ key: storage.signing.newest }),

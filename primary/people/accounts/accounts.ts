@@ -9,7 +9,7 @@ import type pg from 'pg'
 import type { LoginStep } from '../../../admin/console-accounts.js'
 import type { TokenRecord, UserRecord } from '../../../protocol/contract/records/people.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import type { Accounts } from '../../../protocol/format/accounts.js'
+import type { Accounts, ClientBrowserLogins } from '../../../protocol/format/accounts.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import type { SecondFactorDemand, TokenLifetime } from '../../../protocol/process/settings.js'
 import { loginName } from '../../../protocol/registry/access/imported.js'
@@ -38,7 +38,7 @@ import { SecondFactorPolicy } from './second-factor-policy.js'
 import { type Session, Sessions } from './sessions.js'
 import { Throttle } from './throttle.js'
 import { TokenLastUses } from './token-last-uses.js'
-import { FOR_EVER, type Rotation, type TokenDraft, Tokens } from './tokens.js'
+import { FOR_EVER, type MadeToken, type Rotation, type TokenDraft, Tokens } from './tokens.js'
 import { Users } from './users.js'
 
 export interface PrimaryAccountsOptions {
@@ -66,13 +66,12 @@ export interface PrimaryAccountsOptions {
 /** Manages the tokens of one service account. */
 export interface ServiceAccountTokens {
   list(): TokenRecord[]
-  create(principal: Principal, draft: TokenDraft): Promise<{ value: string; token: TokenRecord }>
-  rotate(principal: Principal, id: string, rotation: Rotation): Promise<{ value: string; token: TokenRecord }>
+  create(principal: Principal, draft: TokenDraft): Promise<MadeToken>
+  rotate(principal: Principal, id: string, rotation: Rotation): Promise<MadeToken>
   revoke(principal: Principal, id: string): Promise<boolean>
 }
 
 export const FIRST_ADMINISTRATOR = 'admin'
-/** Lifetime of the token that a client's own log-in command (`npm login`) creates. */
 const LOGIN_TOKEN_DAYS = 90
 const GENERATED_PASSWORD_BYTES = 15
 /** A session is reused for another client only if it lasts at least this long. */
@@ -94,8 +93,9 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
   readonly consoleLogin: ConsoleLogin
   readonly exchange: Accounts['exchange']
   readonly lastUses: TokenLastUses
-  readonly #loginDays: number
-  readonly #tokens: Tokens
+  readonly apiTokens: Tokens
+  /** The lifetime of the token that a log-in command creates. */
+  readonly loginDays: number
   readonly #throttle: Throttle
   readonly #hashes: PasswordHashes
   readonly #elsewhere: (user: string, password: string) => Promise<UserRecord | undefined>
@@ -134,8 +134,8 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     this.secondFactorPolicy = new SecondFactorPolicy({ factor, passkeys, demanded, directory, nowMs })
     this.consoleLogin = new ConsoleLogin(this.consoleSessions, this.secondFactorPolicy, this.directory)
     const lifetime = options.tokens ?? FOR_EVER
-    this.#loginDays = Math.min(LOGIN_TOKEN_DAYS, lifetime.mostDays ?? LOGIN_TOKEN_DAYS)
-    this.#tokens = new Tokens(this.directory, lifetime, nowMs)
+    this.loginDays = Math.min(LOGIN_TOKEN_DAYS, lifetime.mostDays ?? LOGIN_TOKEN_DAYS)
+    this.apiTokens = new Tokens(this.directory, lifetime, nowMs)
     this.lastUses = new TokenLastUses(pool, this.directory)
     this.#throttle = new Throttle(nowMs)
     this.#hashes = hashes
@@ -229,7 +229,7 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
       return checked
     })
     const principal = { name: record.name, user: record, token: undefined }
-    return (await this.createToken(principal, { name: tokenName, scopes: ['*'], expiresInDays: this.#loginDays })).value
+    return (await this.createToken(principal, { name: tokenName, scopes: ['*'], expiresInDays: this.loginDays })).value
   }
 
   /** See Accounts. */
@@ -249,46 +249,47 @@ export class PrimaryAccounts implements Accounts, PasswordVerifier {
     })
   }
 
-  createToken(principal: Principal, draft: TokenDraft): Promise<{ value: string; token: TokenRecord }> {
-    return this.#tokens.create(principal, draft)
+  createToken(principal: Principal, draft: TokenDraft): Promise<MadeToken> {
+    return this.apiTokens.create(principal, draft)
   }
 
   /** Creates a token that does not expire, for programs on this machine. */
-  createPermanentToken(user: UserRecord, name: string): Promise<{ value: string; token: TokenRecord }> {
+  createPermanentToken(user: UserRecord, name: string): Promise<MadeToken> {
     const principal = { name: user.name, user, token: undefined }
-    return this.#tokens.create(principal, { name, scopes: ['*'] }, user, FOR_EVER)
+    return this.apiTokens.create(principal, { name, scopes: ['*'] }, user, FOR_EVER)
   }
 
   /** Manages a service account's tokens on behalf of `principal`, who creates, rotates and revokes them like their own. */
   tokensFor(owner: UserRecord): ServiceAccountTokens {
     return {
-      list: () => this.#tokens.list(owner.name),
-      create: (principal, draft) => this.#tokens.create(principal, draft, owner),
-      rotate: (principal, id, rotation) => this.#tokens.rotate(principal, id, rotation, owner.name),
-      revoke: (principal, id) => this.#tokens.revoke(principal, id, false, owner.name),
+      list: () => this.apiTokens.list(owner.name),
+      create: (principal, draft) => this.apiTokens.create(principal, draft, owner),
+      rotate: (principal, id, rotation) => this.apiTokens.rotate(principal, id, rotation, owner.name),
+      revoke: (principal, id) => this.apiTokens.revoke(principal, id, false, owner.name),
     }
   }
 
   /** Replaces a token's value. */
-  rotateToken(principal: Principal, id: string, rotation: Rotation): Promise<{ value: string; token: TokenRecord }> {
-    return this.#tokens.rotate(principal, id, rotation)
+  rotateToken(principal: Principal, id: string, rotation: Rotation): Promise<MadeToken> {
+    return this.apiTokens.rotate(principal, id, rotation)
   }
 
   revokeToken(principal: Principal, idOrValue: string): Promise<boolean> {
     const { user, token } = principal
     const administrator = user?.admin === true && (token === undefined || scopesAdminister(token.scopes))
-    return this.#tokens.revoke(principal, idOrValue, administrator)
+    return this.apiTokens.revoke(principal, idOrValue, administrator)
   }
 
   /** Scopes name repositories, so a restricted token sees only tokens that can do no more than itself. */
   tokens(principal: Principal): TokenRecord[] {
-    const all = principal.user ? this.#tokens.list(principal.user.name) : []
+    const all = principal.user ? this.apiTokens.list(principal.user.name) : []
     return all.filter(({ scopes }) => hasScopes(principal, scopes))
   }
 
   /** The same accounts, with attempts counted for a client address. */
-  at(remote: string): Accounts {
+  at(remote: string, browserLogins?: ClientBrowserLogins): Accounts {
     return {
+      browserLogins,
       login: (user, password, tokenName) => this.login(user, password, tokenName, remote),
       createToken: (principal, draft) => this.createToken(principal, draft),
       revokeToken: (principal, idOrValue) => this.revokeToken(principal, idOrValue),

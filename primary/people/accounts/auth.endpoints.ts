@@ -38,7 +38,9 @@ const refreshToken = z.string().min(1).max(128)
  * These endpoints identify the user by the request body. Credentials in the headers are the ones being replaced, and may have
  * expired.
  */
-const LOGIN_PATHS = new Set([`${API}/auth/login`, `${API}/auth/refresh`, `${API}/auth/oidc/exchange`])
+const LOGIN_PATHS = new Set(
+  ['login', 'refresh', 'oidc/exchange', 'browser', 'browser/token'].map((path) => `${API}/auth/${path}`),
+)
 
 export function isLogIn({ path }: { path: string }): boolean {
   return LOGIN_PATHS.has(path)

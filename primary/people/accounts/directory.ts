@@ -76,6 +76,10 @@ export class Directory {
   }
 }
 
+export function putToken(token: TokenRecord): Step {
+  return { kind: 'access', subject: 'token', id: token.id, record: token }
+}
+
 export function dropToken(id: string): Step {
   return { kind: 'access', subject: 'token', id, record: null }
 }

@@ -1,17 +1,17 @@
 /**
  * API tokens. A token's text is shown once and stored nowhere. A token cannot create one with more rights or a longer life
  * than its own. Rotating a token creates a successor with the same rights; the old token stays valid for a while, so that its
- * users can switch.
+ * users can switch. What is made with the token of a machine belongs to that machine (../machines/).
  */
 import { randomUUID } from 'node:crypto'
 import type { Step } from '../../../protocol/contract/records/changes.js'
-import type { TokenRecord, UserRecord } from '../../../protocol/contract/records/people.js'
+import type { TokenMachine, TokenRecord, UserRecord } from '../../../protocol/contract/records/people.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { TokenLifetime } from '../../../protocol/process/settings.js'
 import { isScope, scopesWithin } from '../../../protocol/registry/access/scope.js'
 import { isTokenText, newToken, tokenHash, tokenId } from '../../../protocol/registry/access/token.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { type Directory, dropToken } from './directory.js'
+import { type Directory, dropToken, putToken } from './directory.js'
 
 export interface TokenDraft {
   name: string
@@ -26,6 +26,14 @@ export interface Rotation {
   /** undefined: the lifetime of the old token. */
   expiresInDays?: number | null | undefined
 }
+
+export interface MadeToken {
+  value: string
+  token: TokenRecord
+}
+
+/** What the maker of a token decides. */
+type TokenFields = Pick<TokenRecord, 'name' | 'user' | 'scopes'> & { machine?: TokenMachine | undefined }
 
 export const MAX_TOKEN_DAYS = 3650
 export const MAX_OVERLAP_MINUTES = 43_200
@@ -63,20 +71,32 @@ export class Tokens {
     draft: TokenDraft,
     owner: UserRecord | undefined = principal.user,
     lifetime = this.#lifetime,
-  ): Promise<{ value: string; token: TokenRecord }> {
+  ): Promise<MadeToken> {
     if (!owner) throw new RegistryError('unauthenticated', 'Only a user can create a token')
+    refuseClientToken(principal)
     checkDraft(draft)
     const days = daysWithin(draft.expiresInDays, lifetime)
     const held = principal.token
     refuseStronger(draft.scopes, held)
     return this.#directory.turn.run(async () => {
-      if (this.list(owner.name).length >= MAX_TOKENS)
-        throw new RegistryError('conflict', `${owner.name} has ${MAX_TOKENS} tokens already; revoke some first`)
+      this.refuseTooMany(owner.name)
       const scopes = [...new Set(draft.scopes)]
-      const { value, token } = this.#make({ name: draft.name, user: owner.name, scopes }, days, held)
-      await this.#directory.commit([write(token), ...this.#inherited([held], token)], principal.name)
-      return { value, token }
+      const { steps, ...made } = this.prepare({ name: draft.name, user: owner.name, scopes }, days, held)
+      await this.#directory.commit(steps, principal.name)
+      return made
     })
+  }
+
+  /** A new token, and the steps that store it. Call it inside the directory's `turn`, which also settles whether `held` still exists. */
+  prepare(of: TokenFields, days: number | null, held: TokenRecord | undefined): MadeToken & { steps: Step[] } {
+    const made = this.#make(of, days, held)
+    return { ...made, steps: [putToken(made.token), ...this.#inherited([held], made.token)] }
+  }
+
+  /** The tokens of a machine's clients do not count, because each login has only a few. */
+  refuseTooMany(user: string): void {
+    if (this.list(user).filter(({ machine }) => machine?.role !== 'client').length >= MAX_TOKENS)
+      throw new RegistryError('conflict', `${user} has ${MAX_TOKENS} tokens already; revoke some first`)
   }
 
   /** Throws `missing` for an unknown token or another user's, and `conflict` for an expired one. */
@@ -85,12 +105,18 @@ export class Tokens {
     id: string,
     { overlapMinutes, expiresInDays }: Rotation,
     owner: string | undefined = principal.user?.name,
-  ): Promise<{ value: string; token: TokenRecord }> {
+  ): Promise<MadeToken> {
     return this.#directory.turn.run(async () => {
       const before = this.#directory.token(id)
       if (before?.use !== 'api' || before.user !== owner) throw new RegistryError('missing', 'You have no such token')
       const held = principal.token
+      refuseClientToken(principal)
       refuseOthers(principal, before)
+      if (before.machine?.role === 'client')
+        throw new RegistryError(
+          'conflict',
+          `This token serves the clients of ${before.machine.name}; revoke it instead`,
+        )
       refuseStronger(before.scopes, held)
       const now = this.#nowMs()
       const endMs = before.expiresAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(before.expiresAt)
@@ -98,10 +124,13 @@ export class Tokens {
       const madeFor = before.expiresAt === undefined ? null : daysBetween(before.createdAt, before.expiresAt)
       const days =
         expiresInDays === undefined ? shortened(madeFor, this.#lifetime) : daysWithin(expiresInDays, this.#lifetime)
-      const { value, token } = this.#make({ name: before.name, user: before.user, scopes: before.scopes }, days, held)
+      const { name, user, scopes } = before
+      const machine = madeAt(held, user) ?? madeAt(before, user)
+      const { value, token } = this.#make({ name, user, scopes, machine }, days, held)
       const until = new Date(Math.min(endMs, now + overlapMinutes * MINUTE_MS)).toISOString()
-      const old = overlapMinutes === 0 ? dropToken(id) : write({ ...before, expiresAt: until, replacedBy: token.id })
-      await this.#directory.commit([write(token), old, ...this.#inherited([before, held], token)], principal.name)
+      const old =
+        overlapMinutes === 0 ? this.#dropped(before) : [putToken({ ...before, expiresAt: until, replacedBy: token.id })]
+      await this.#directory.commit([putToken(token), ...old, ...this.#inherited([before, held], token)], principal.name)
       return { value, token }
     })
   }
@@ -118,25 +147,30 @@ export class Tokens {
       const token = this.#directory.token(id)
       if (!token || !(token.user === owner || administrator)) return false
       if (!administrator) refuseOthers(principal, token)
-      await this.#directory.commit([dropToken(id)], principal.name)
+      await this.#directory.commit(this.#dropped(token), principal.name)
       return true
     })
   }
 
-  #make(
-    of: Pick<TokenRecord, 'name' | 'user' | 'scopes'>,
-    days: number | null,
-    held: TokenRecord | undefined,
-  ): { value: string; token: TokenRecord } {
+  /** The present login of a machine takes its former ones with it, and the tokens of its package clients. */
+  #dropped({ id, user, machine, replacedBy }: TokenRecord): Step[] {
+    if (machine?.role !== 'login' || replacedBy !== undefined) return [dropToken(id)]
+    const given = this.list(user).filter((one) => one.machine?.id === machine.id && one.machine.role !== 'made')
+    return given.map((one) => dropToken(one.id))
+  }
+
+  #make({ machine: given, ...of }: TokenFields, days: number | null, held: TokenRecord | undefined): MadeToken {
+    // Otherwise a request that is under way could leave a token behind on a machine that has just been revoked.
+    if (held?.machine && !this.#directory.token(held.id))
+      throw new RegistryError('unauthenticated', 'The token has been revoked')
     const { value, id, hash } = newToken()
     const expiresAt = this.#expiry(days, held)
     const createdAt = new Date(this.#nowMs()).toISOString()
     // A CI job must not become a person by making another token.
     const workload = held?.user === of.user && held.workload && { workload: held.workload }
-    return {
-      value,
-      token: { id, hash, ...of, createdAt, ...(expiresAt === undefined ? {} : { expiresAt }), use: 'api', ...workload },
-    }
+    const machine = given ?? madeAt(held, of.user)
+    const optional = { ...(expiresAt !== undefined && { expiresAt }), ...workload, ...(machine && { machine }) }
+    return { value, token: { id, hash, ...of, createdAt, use: 'api', ...optional } }
   }
 
   /** Copies deny grants: what is denied to a token is denied to its successor and to the tokens that it creates. */
@@ -160,8 +194,17 @@ export class Tokens {
   }
 }
 
-function write(token: TokenRecord): Step {
-  return { kind: 'access', subject: 'token', id: token.id, record: token }
+/** The tokens of service accounts belong to their project, wherever they were made. */
+function madeAt(maker: TokenRecord | undefined, user: string): TokenMachine | undefined {
+  if (!maker?.machine || maker.user !== user) return undefined
+  const { id, name, system } = maker.machine
+  return { id, name, system, role: 'made' }
+}
+
+/** Any install script can read the token of a package client. */
+export function refuseClientToken({ token }: Principal): void {
+  if (token?.machine?.role === 'client')
+    throw new RegistryError('forbidden', 'The token of a package client cannot make or renew tokens; use `cairn login`')
 }
 
 /** A token with limited scopes can revoke or rotate only itself. */
@@ -179,7 +222,7 @@ function refuseStronger(scopes: readonly string[], held: TokenRecord | undefined
 }
 
 /** Throws `invalid` for more than the system's maximum lifetime. */
-function daysWithin(requested: number | null | undefined, { days, mostDays }: TokenLifetime): number | null {
+export function daysWithin(requested: number | null | undefined, { days, mostDays }: TokenLifetime): number | null {
   const given = requested === undefined ? days : requested
   if (mostDays !== undefined && (given ?? Number.POSITIVE_INFINITY) > mostDays)
     throw new RegistryError('invalid', `A token lasts at most ${mostDays} days here`, { code: 'token_lasts_too_long' })

@@ -96,6 +96,23 @@ export interface TokenRecord {
   use: 'api' | 'session' | 'exchanged'
   /** The job whose token was exchanged for this one, or for the one that created it. */
   workload?: Workload
+  /** The person's machine that has this token. It is revoked with that machine. */
+  machine?: TokenMachine
+}
+
+/** A machine has no record of its own: it consists of the tokens that have its id. */
+export interface TokenMachine {
+  id: string
+  /** What the machine calls itself, and its operating system. Neither is verified. */
+  name: string
+  system: string
+  /**
+   * `login`: the token of `cairn login`. `client`: a token for package clients, which can neither make nor renew tokens. `made`: an
+   * ordinary token that was created or replaced with a token of the machine.
+   */
+  role: 'login' | 'client' | 'made'
+  /** The login may extend its own life, up to the longest one that the registry allows. */
+  isRenewable?: true
 }
 
 export interface Subject {

@@ -18,6 +18,7 @@ import type { Access, Decision } from './access.js'
 import { type ClientCredentials, parseCredentials } from './credentials.js'
 import { ImportedTokens, loginName } from './imported.js'
 import { type IndexAt, indexPathsOf } from './index-paths.js'
+import { renewalAdvice, UNKNOWN_TOKEN_ADVICE } from './machine-advice.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { type PathRights, pathRightsOf } from './path-rights.js'
 import { ACTIONS, actionsOf } from './roles.js'
@@ -295,9 +296,9 @@ export class Gate implements Access {
 
   #holderOf(token: TokenRecord, authorization: string, remote: string | undefined): Principal {
     const expiresMs = expiry(token)
-    if (!(this.#nowMs() < expiresMs)) throw this.#expired()
+    if (!(this.#nowMs() < expiresMs)) throw this.#expired(token)
     const user = this.#metadata.access('user', token.user)
-    if (!user || user.disabled) throw new RegistryError('unauthenticated', NOT_VALID)
+    if (!user || user.disabled) throw new RegistryError('unauthenticated', NOT_VALID + UNKNOWN_TOKEN_ADVICE)
     const principal = { name: user.name, user, token }
     const known = { principal, expiresMs, notedMs: Number.NEGATIVE_INFINITY }
     if (authorization.length <= HEADER_CHARACTERS_REMEMBERED) this.#headers.set(authorization, known)
@@ -305,9 +306,11 @@ export class Gate implements Access {
   }
 
   /** Clients forget a token that is refused with 401, so that must not happen on the word of an unreliable clock. */
-  #expired(): RegistryError {
+  #expired(token: TokenRecord): RegistryError {
     if (this.#isTimeKnown())
-      return new RegistryError('unauthenticated', 'The token has expired', { code: 'token_expired' })
+      return new RegistryError('unauthenticated', `The token has expired${renewalAdvice(token)}`, {
+        code: 'token_expired',
+      })
     const sentence = 'The token may have expired: this node does not know the time until it has news of the primary'
     return new RegistryError('unavailable', sentence, { code: 'time_unknown', retryAfter: TIME_RETRY_SECONDS })
   }
@@ -329,7 +332,7 @@ export class Gate implements Access {
   }
 
   #byPasswordCheck(credentials: ClientCredentials, remote: string | undefined): Promise<Principal> {
-    if (credentials.kind === 'token') throw new RegistryError('unauthenticated', NOT_VALID)
+    if (credentials.kind === 'token') throw new RegistryError('unauthenticated', NOT_VALID + UNKNOWN_TOKEN_ADVICE)
     const name = this.#loginName(credentials.user)
     return this.#verify(name, credentials.password, this.#known.mark(name, credentials.password), remote)
   }

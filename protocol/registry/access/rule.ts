@@ -29,6 +29,7 @@ import { intersectPrefixes, withoutNestedPrefixes } from '../../runtime/prefixes
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { readOnlySentence } from '../../stores/snapshots/snapshot.js'
 import type { Decision } from './access.js'
+import { scopeAdvice } from './machine-advice.js'
 import { beginsWith, exactly, literalPrefix, spellingsOf, splitsPrefix } from './path.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
@@ -109,7 +110,7 @@ export function ruleFor(
     open: [],
     scopes: pathsInScope(principal, action, repository),
     allows: user?.admin ? [{ path: '', decision: administers }] : [],
-    outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.`),
+    outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.${scopeAdvice(token, action, key)}`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
   }
   const grammar = context.grammars?.get(repository.format ?? '')

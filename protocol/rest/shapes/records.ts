@@ -243,6 +243,10 @@ export const tokenShape = z
       .optional()
       .meta({ description: 'To about a minute; nodes tell it with a delay. Shown in lists' }),
     last_used_from: z.string().optional().meta({ description: "The client's address" }),
+    machine: z
+      .object({ id: z.string(), name: z.string(), role: z.enum(['login', 'client', 'made']) })
+      .optional()
+      .meta({ description: 'The machine with which the token is revoked' }),
   })
   .meta({ id: 'Token' })
 export const tokenList = pageOf(tokenShape)
@@ -313,8 +317,9 @@ export function userJson(user: UserRecord): z.input<typeof userShape> {
 }
 
 export function tokenJson(token: TokenRecord, used?: TokenUse): z.input<typeof tokenShape> {
-  const { id, name, user, scopes, createdAt, expiresAt, replacedBy } = token
+  const { id, name, user, scopes, createdAt, expiresAt, replacedBy, machine } = token
   const more = {
+    ...(machine && { machine: { id: machine.id, name: machine.name, role: machine.role } }),
     ...(replacedBy === undefined ? {} : { replaced_by: replacedBy }),
     ...(used ? { last_used_at: used.at, last_used_from: used.remote } : {}),
   }
