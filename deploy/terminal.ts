@@ -6,8 +6,9 @@ import { Client, listOf, printable } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
 import { withSecretFiles } from './config/secret-files.js'
 import type { ProgramPart } from './config/table.js'
-import { credentialFor, lastLogin } from './credentials.js'
+import { credentialFor, lastLoginUrl, loginToken } from './credentials.js'
 import { usageError } from './exit-code.js'
+import { isRenewalDue, renewInPassing } from './login/machine.js'
 import type { Home } from './platform/home.js'
 
 export interface Terminal extends Home {
@@ -43,16 +44,31 @@ export async function connect(flags: ClientFlags, terminal: Terminal): Promise<C
   return new Client(await registryFor(flags, terminal))
 }
 
-/** If nothing names a registry, and there is no token for the default one, it is the registry of the last login. */
+/** A login that is in use renews the tokens of its machine. */
 export async function registryFor(
   flags: ClientFlags,
   terminal: Terminal,
 ): Promise<{ url: string; token: string | undefined }> {
+  const url = await registryUrl(flags, terminal)
+  const { values } = await settingsFor('client', { url: flags.url }, terminal)
+  const login = values.token === undefined ? await credentialFor(url, terminal) : undefined
+  if (!login) return { url, token: values.token }
+  const token = await loginToken(login, terminal)
+  if (isRenewalDue(login, Date.now())) await renewInPassing(new Client({ url, token }), login, terminal)
+  return { url, token }
+}
+
+/** If nothing names a registry, and there is no token for the default one, it is the registry of the last login. */
+export async function registryUrl(flags: ClientFlags, terminal: Terminal): Promise<string> {
   const { values, origins } = await settingsFor('client', { url: flags.url }, terminal)
   const url = values.url[0] ?? ''
-  const token = values.token ?? (await credentialFor(url, terminal))?.token
-  const last = token === undefined && origins.url.source === 'default' ? await lastLogin(terminal) : undefined
-  return last ?? { url, token }
+  const isChosen = origins.url.source !== 'default' || (values.token ?? (await credentialFor(url, terminal)))
+  return isChosen ? url : ((await lastLoginUrl(terminal)) ?? url)
+}
+
+/** Some CI systems give their jobs a terminal at which nobody sits. */
+export function isRunner({ environment }: Terminal): boolean {
+  return !['', '0', 'false'].includes(environment.CI ?? '')
 }
 
 /** Prints `value` as JSON if the flags ask for it, else the text that `people` returns. */

@@ -47,6 +47,7 @@ const QUICK_TESTS: Record<string, string> = {
   people: 'rights',
   'people/ci': 'primary/workload',
   'people/identity': 'primary/oidc',
+  'people/machines': 'machines/logging-in',
   'people/scim': 'scim',
   'protection/advisories': HERE,
   'protection/inventory': HERE,

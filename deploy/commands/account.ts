@@ -1,88 +1,74 @@
-/** `cairn login`, `cairn logout` and `cairn whoami`. */
-import { hostname } from 'node:os'
+/** `cairn login`, `cairn logout`, `cairn whoami` and `cairn machine`. The work of logging in is done in deploy/login/. */
 import { type Command, Option } from 'commander'
-import { tokenHash, tokenId } from '../../protocol/registry/access/token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
-import { credentialFor, storeCredential } from '../credentials.js'
-import type { ReplyOf } from '../routes.js'
-import {
-  ask,
-  type ClientFlags,
-  connect,
-  print,
-  readLine,
-  registryFor,
-  settingsFor,
-  type Terminal,
-} from '../terminal.js'
-import { readTextFile } from './input-file.js'
-import { clientCommand, wholeNumber } from './options.js'
+import { type Credential, credentialFor, loginToken, storeCredential } from '../credentials.js'
+import type { LoginFlags } from '../login/log-in.js'
+import type { ItemOf } from '../routes.js'
+import { type ClientFlags, type Columns, connect, print, registryUrl, settingsFor, type Terminal } from '../terminal.js'
+import { clientCommand, repeatable, wholeNumber } from './options.js'
+import { commandGroup, rest } from './rest.js'
 import { MAX_DAYS } from './token.js'
 
-const TOKEN_DAYS = 90
+const WITH_PASSWORD = ['username', 'passwordStdin']
 
-export interface LoginFlags extends ClientFlags {
-  username?: string
-  passwordStdin?: boolean
-  oidcTokenFile?: string
-  code?: string
-  days: number
+export const MACHINE_COLUMNS: Columns<ItemOf<'GET /auth/machines'>> = {
+  ID: 'id',
+  NAME: 'name',
+  SYSTEM: 'system',
+  TOKENS: ({ tokens }) => tokens.length,
+  EXPIRES: ({ expires_at }) => expires_at ?? 'never',
+  'LAST USED': ({ last_used_at }) => last_used_at ?? 'not yet',
+  FROM: ({ last_used_from }) => last_used_from ?? '',
 }
 
 export function loginCommand(terminal: Terminal): Command {
-  return withLoginOptions(clientCommand('login', 'log in, and store an API token for this registry')).action(
+  return withLoginOptions(clientCommand('login', 'log this machine in, with a browser or a password')).action(
     async (flags: LoginFlags) => {
       const { values } = await settingsFor('client', { url: flags.url }, terminal)
-      await logIn(values.url[0] ?? '', flags, terminal)
+      await (await import('../login/log-in.js')).logIn(values.url[0] ?? '', flags, terminal)
     },
   )
 }
 
 export function withLoginOptions(command: Command): Command {
   return command
-    .option('--username <name>')
+    .addOption(
+      new Option('--browser', 'log in with a browser, even where nobody can be asked').conflicts(WITH_PASSWORD),
+    )
+    .option('--admin', 'ask in the browser for all of your rights, even if there is no keychain')
+    .option(
+      '--publish <key>',
+      'ask for the right to publish to this repository; repeatable',
+      (key, before) => repeatable(key, before || undefined),
+      undefined as string[] | undefined,
+    )
+    .option('--no-publish', 'give up the right to publish')
+    .option('--no-keychain', "keep the log-in in a file instead of the system's keychain")
+    .option('--username <name>', 'log in with a password')
     .option('--password-stdin', 'read the password from standard input')
     .option('--code <code>', 'code of the second factor; asked for if it is needed')
-    .option('--days <number>', 'lifetime of the token', wholeNumber(1, MAX_DAYS), TOKEN_DAYS)
+    .option('--days <number>', 'a fixed lifetime; default: 90 days, renewed while in use', wholeNumber(1, MAX_DAYS))
     .addOption(
       new Option(
         '--oidc-token-file <file>',
         'log in for some minutes with the token of a CI job or workload, by a trust rule',
-      ).conflicts(['username', 'passwordStdin']),
+      ).conflicts([...WITH_PASSWORD, 'browser', 'admin', 'publish']),
     )
-}
-
-/** Stores a token for the registry, and says so. */
-export async function logIn(url: string, flags: LoginFlags, terminal: Terminal): Promise<void> {
-  if (flags.oidcTokenFile !== undefined) return exchange(url, flags.oidcTokenFile, flags, terminal)
-  const username = flags.username ?? (await ask('Username: ', terminal))
-  const password = flags.passwordStdin ? await readLine(terminal) : await ask('Password: ', terminal, true)
-  const token = await tokenFor(
-    url,
-    { username, password },
-    flags.days,
-    async () => flags.code ?? ask('Code: ', terminal),
-  )
-  await storeCredential(url, { username, token: token.value, id: token.id }, terminal)
-  print(
-    terminal,
-    flags,
-    { url, username, expires_at: token.expires_at ?? null },
-    () => `Logged in to ${url} as ${username}`,
-  )
 }
 
 export function logoutCommand(terminal: Terminal): Command {
-  return clientCommand('logout', 'revoke and remove the token of `cairn login`').action(async (flags: ClientFlags) => {
-    const { url } = await registryFor(flags, terminal)
-    const known = await credentialFor(url, terminal)
-    if (known) await revoke(new Client({ url, token: known.token }), known.id)
-    await storeCredential(url, undefined, terminal)
-    print(terminal, flags, { url, was_logged_in: known !== undefined }, () =>
-      known ? `Logged out of ${url}` : `You were not logged in to ${url}`,
-    )
-  })
+  return clientCommand('logout', "revoke this machine's log-in, and the tokens of its package clients").action(
+    async (flags: ClientFlags) => {
+      const url = await registryUrl(flags, terminal)
+      const known = await credentialFor(url, terminal)
+      if (known) await revoke(url, known, terminal)
+      await storeCredential(url, undefined, terminal)
+      print(terminal, flags, { url, was_logged_in: known !== undefined }, () =>
+        known ? `Logged out of ${url}` : `You were not logged in to ${url}`,
+      )
+    },
+  )
 }
 
 export function whoamiCommand(terminal: Terminal): Command {
@@ -92,45 +78,28 @@ export function whoamiCommand(terminal: Terminal): Command {
   })
 }
 
-async function exchange(url: string, file: string, flags: LoginFlags, terminal: Terminal): Promise<void> {
-  const token = await readTextFile(file, terminal)
-  const client = new Client({ url, token: undefined })
-  const given = await client.call('POST /auth/oidc/exchange', { body: { token: token.trim() } })
-  const { username, access_token: value, expires_in: seconds } = given
-  await storeCredential(url, { username, token: value, id: tokenId(tokenHash(value)) }, terminal)
-  print(
-    terminal,
-    flags,
-    { url, username, expires_in: seconds },
-    () => `Logged in to ${url} as ${username} for ${Math.floor(seconds / 60)} minutes`,
-  )
+export function machineCommand(terminal: Terminal): Command {
+  return commandGroup('machine', 'list and revoke the machines that are logged in', terminal, [
+    rest('list', 'GET /auth/machines', { summary: 'list your machines', columns: MACHINE_COLUMNS }),
+    rest('of <username>', 'GET /users/{username}/machines', {
+      summary: 'list the machines of another user',
+      columns: MACHINE_COLUMNS,
+    }),
+    rest('revoke <id>', 'DELETE /auth/machines/{id}', {
+      summary: 'revoke a machine, with every token that it was given or has made',
+      says: (_, { id }) => `Revoked ${id}`,
+      json: ({ id }) => ({ id, revoked: true }),
+    }),
+  ])
 }
 
-/** Logs in only to create a token, which can be revoked by itself and has the lifetime that the user chose. */
-async function tokenFor(
-  url: string,
-  credentials: { username: string; password: string },
-  days: number,
-  askCode: () => Promise<string>,
-): Promise<ReplyOf<'POST /auth/tokens'>> {
-  const anonymous = new Client({ url, token: undefined })
-  const logIn = (code?: string) => anonymous.call('POST /auth/login', { body: { ...credentials, code } })
-  const session = await logIn().catch(async (error) => {
-    if (!(error instanceof RegistryError && error.code === 'second_factor_needed')) throw error
-    return logIn(await askCode())
-  })
-  const client = new Client({ url, token: session.access_token })
-  const draft = { name: `cairn on ${hostname()}`.slice(0, 100), scopes: ['*'], expires_in_days: days }
-  const token = await client.call('POST /auth/tokens', { body: draft })
-  await client.call('POST /auth/logout', { body: { refresh_token: session.refresh_token } })
-  return token
-}
-
-async function revoke(client: Client, id: string): Promise<void> {
+async function revoke(url: string, login: Credential, terminal: Terminal): Promise<void> {
+  const client = new Client({ url, token: await loginToken(login, terminal) })
   try {
-    await client.call('DELETE /auth/tokens/{id}', { id })
+    await client.call('DELETE /auth/tokens/{id}', { id: login.id })
   } catch (error) {
     // The token has expired or was revoked.
     if (!(error instanceof RegistryError && ['missing', 'unauthenticated'].includes(error.kind))) throw error
   }
+  if (login.token === undefined) await (await import('../login/keychain.js')).removeSecret(login.id, terminal)
 }

@@ -1,12 +1,12 @@
 /** The options of `cairn connect`. Its work is done in deploy/connect/, which is loaded only when the command runs. */
 import { type Command, Option } from 'commander'
 import type { ConnectFlags } from '../connect/connect.js'
-import type { Terminal } from '../terminal.js'
+import { isRunner, type Terminal } from '../terminal.js'
 import { withLoginOptions } from './account.js'
 import { clientCommand, repeatable } from './options.js'
 
-const LOGIN = ['username', 'passwordStdin', 'oidcTokenFile']
-const CHOICES = ['repository', 'node', ...LOGIN]
+const LOGIN = ['username', 'passwordStdin', 'oidcTokenFile', 'browser', 'admin', 'publish']
+const CHOICES = ['repository', 'node', 'auto', ...LOGIN]
 
 export function connectCommand(terminal: Terminal, ended: (code: number) => void): Command {
   const command = clientCommand('connect', "point this machine's package clients at the nearest node")
@@ -20,6 +20,14 @@ export function connectCommand(terminal: Terminal, ended: (code: number) => void
     .option('--allow-http', 'accept a node without https although the registry has it')
     .option('--dry-run', 'only show what would change')
     .option('--yes', 'change the files without asking')
+    .option('--auto', 'let the system run --refresh every five minutes')
+    .option('--no-auto', 'stop that')
+    .addOption(
+      new Option(
+        '--refresh',
+        'if necessary, renew the tokens and move to an address that answers; asks nothing',
+      ).conflicts([...['check', 'undo', 'url', 'client', 'anonymous'], ...CHOICES]),
+    )
     .addOption(
       new Option('--check', 'ask each client which node it uses in this folder').conflicts([
         'undo',
@@ -32,12 +40,10 @@ export function connectCommand(terminal: Terminal, ended: (code: number) => void
   return withLoginOptions(command).action(async (flags: ConnectFlags & { check?: true; undo?: true }) => {
     if (flags.check) return ended(await (await import('../connect/check.js')).check(flags, terminal))
     const { connectMachine, undo } = await import('../connect/connect.js')
-    // Some CI systems give their jobs a terminal at which nobody sits.
-    const isRunner = !['', '0', 'false'].includes(terminal.environment.CI ?? '')
     ended(
       await (flags.undo ? undo : connectMachine)(flags, {
         ...terminal,
-        interactive: terminal.interactive && !isRunner,
+        interactive: terminal.interactive && !isRunner(terminal) && !flags.refresh,
       }),
     )
   })

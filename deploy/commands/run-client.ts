@@ -16,7 +16,7 @@ import { recordStep } from '../builds/run-record.js'
 import { Client } from '../client.js'
 import { environmentOf, hasEnvironment } from '../client-variables.js'
 import { nodeSettings } from '../config/parts.js'
-import { credentialFor } from '../credentials.js'
+import { credentialFor, loginToken } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { chosenSites, type SiteCandidate } from '../sites.js'
@@ -77,7 +77,8 @@ async function runBeside(
   const { values } = await settingsFor('node', options, terminal)
   const client = await settingsFor('client', {}, terminal)
   const home = client.values.url[0] ?? ''
-  const token = client.values.token ?? (await credentialFor(home, terminal))?.token
+  const login = client.values.token === undefined ? await credentialFor(home, terminal) : undefined
+  const token = login ? await loginToken(login, terminal) : client.values.token
   await loadClientFormats(terminal)
   const { startNode } = await import('../../node/main.js')
   const { formats } = await import('../../formats/index.js')

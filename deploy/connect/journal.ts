@@ -18,11 +18,21 @@ const journalSchema = z.object({
       url: z.string(),
       /** All addresses that the fleet has vouched for. */
       addresses: z.array(z.string()),
+      /** Those of them that are the primary's. */
+      primaries: z.array(z.string()).default([]),
       /** The repositories in use. */
       repositories: z.array(z.string()),
       clients: z.array(z.string()),
       /** The user has named the clients, so others that are installed stay as they are. */
       hasNamedClients: z.boolean().default(false),
+      /** The token from CAIRN_TOKEN, which serves the next time, too. */
+      token: z.string().optional(),
+      /** What `--refresh` repeats: the options `--node`, `--anonymous` and `--allow-http`. */
+      node: z.string().optional(),
+      isAnonymous: z.boolean().default(false),
+      allowsHttp: z.boolean().default(false),
+      /** A mark of the networks that the machine was in. */
+      network: z.string().optional(),
     })
     .optional(),
   /** Edits by the paths of their files. */

@@ -19,6 +19,10 @@ export interface NodeSearch {
   /** The name of the only node to consider. */
   node?: string | undefined
   allowHttp?: boolean | undefined
+  /** `registry` does not answer here, so the clients need not keep it even if it is a shared name. */
+  isAway?: boolean
+  /** Default: every address that is not refused for another reason. */
+  mayMoveTo?(url: string): boolean
   probe(url: string, timeoutMs: number): Promise<ProbeResult>
   /** Tries the repositories with the token, and returns the problem, if any. */
   tryOut(url: string): Promise<string | undefined>
@@ -30,6 +34,8 @@ export interface MeasuredAddress {
   health?: ProbedHealth | undefined
   ms?: number | undefined
   problem: string | undefined
+  /** Something other than this machine of the fleet has answered. */
+  isStranger?: boolean | undefined
 }
 
 export interface NodeChoice {
@@ -55,7 +61,7 @@ export async function nearest(search: NodeSearch): Promise<NodeChoice> {
   const measured = (await measure(search)).sort((a, b) => costOf(a, search) - costOf(b, search))
   const isEverywhere = (url: string): boolean =>
     machines.every(({ urls, is_primary }) => is_primary || urls.includes(url))
-  const keepsName = node === undefined && shared.includes(registry)
+  const keepsName = node === undefined && shared.includes(registry) && !search.isAway
   const eligible = measured.filter(({ url, machine }) => {
     if (node !== undefined) return machine.name === node && !shared.includes(url)
     return !keepsName || url === registry
@@ -127,10 +133,13 @@ async function examine(
   if (isDowngrade(search.registry, url) && !search.allowHttp)
     return refused('It has no https; --allow-http accepts that')
   if (isForeignLoopback(search.registry, url)) return refused('This address works only on its own machine')
-  const { health, ms, problem } = await search.probe(url, timeoutMs)
-  if (!health) return refused(problem)
+  if (search.mayMoveTo?.(url) === false) return refused('It has no https, so only you can choose it, with --url')
+  const probed = await search.probe(url, timeoutMs)
+  if (!probed.health) return { ...refused(probed.problem), isStranger: probed.isStranger }
+  const { health, ms, problem } = probed
   const machine = owners.find((one) => isAnswerOf(one, health))
-  if (!machine || health.fleet !== search.fleet) return refused('Another machine answers at this address')
+  if (!machine || health.fleet !== search.fleet)
+    return { ...refused('Another machine answers at this address'), isStranger: health.fleet !== search.fleet }
   const lacks = [...machine.lacks, ...health.stopped.filter((key) => search.repositories.includes(key))]
   return {
     url,

@@ -18,10 +18,10 @@ const healthSchema = z.object({
 })
 export type ProbedHealth = z.output<typeof healthSchema>
 
-/** `problem`: why clients should not use the machine. */
+/** `problem`: why clients should not use the machine. `isStranger`: a server has answered that is no Cairn. */
 export type ProbeResult =
   | { health: ProbedHealth; ms: number; problem: string | undefined }
-  | { health?: undefined; ms?: undefined; problem: string }
+  | { health?: undefined; ms?: undefined; problem: string; isStranger?: boolean }
 
 export const PROBE_MS = 5_000
 /** The first request also opens the connection, and the fastest one counts. */
@@ -40,7 +40,7 @@ export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<
       ms = Math.min(ms, performance.now() - startMs)
     }
     const { data: health } = healthSchema.safeParse(reply)
-    if (!health) return { problem: `${url} does not answer as a Cairn registry` }
+    if (!health) return { problem: `${url} does not answer as a Cairn registry`, isStranger: true }
     const unready = await client()
       .raw('GET', '/ready')
       .then((ready) => ready.body?.cancel())
@@ -48,6 +48,8 @@ export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<
     const incomplete = health.records === 'complete' ? undefined : 'It is still loading its records'
     return { health, ms, problem: unready ?? health.alarm ?? health.disk ?? incomplete }
   } catch (error) {
-    return { problem: reasonOf(error) }
+    const isStranger =
+      error instanceof RegistryError && (error.kind === 'missing' || error.cause instanceof SyntaxError)
+    return { problem: reasonOf(error), isStranger }
   }
 }

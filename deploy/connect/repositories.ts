@@ -2,7 +2,6 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
-import { scopedPaths } from '../../protocol/registry/access/scope.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
 import { usageError } from '../exit-code.js'
@@ -90,12 +89,4 @@ async function problemWith(client: Client, key: string): Promise<string | undefi
   // A node refuses this list if its knowledge is older than the repository allows.
   await client.call('GET /repositories/{key}/artifacts', { key, query: { limit: 1, prefix: 'cairn-connect' } })
   return undefined
-}
-
-/** The keys of the private repositories in which the scopes of the client's token allow no download. */
-export async function beyondScopes(client: Client, repositories: readonly OfferedRepository[]): Promise<string[]> {
-  const keys = repositories.filter(({ is_public }) => !is_public).map(({ key }) => key)
-  if (keys.length === 0) return []
-  const { token } = await client.call('GET /auth/me')
-  return keys.filter((key) => token && scopedPaths(token.scopes, 'read', key).length === 0)
 }

@@ -25,6 +25,7 @@ export interface RunOptions {
   /** The text to type when these words appear, in this order. */
   answers?: [prompt: string, answer: string][]
   deadlineMs?: number
+  onOutput?: (text: string) => void
 }
 
 export interface Ran {
@@ -115,6 +116,7 @@ export async function run({ name, command }: Client, args: string[], options: Ru
   let seen = 0
   const hear = (text: string): void => {
     ran.output += text
+    options.onOutput?.(text)
     if (ran.output.length > LARGEST_OUTPUT) end()
     const next = left[0]
     const at = next ? ran.output.indexOf(next[0], seen) : -1

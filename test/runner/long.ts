@@ -24,6 +24,8 @@ const LONG = [
   'quarantine.',
   'history.',
   'import/',
+  'machines/keychain.',
+  'machines/travelling.',
   'matrix.',
   'node/catch-up.',
   'node/killed.',

@@ -44,6 +44,8 @@ export interface FleetDraft {
   nodes?: number
   primary?: Partial<PrimarySettings>
   node?: Partial<NodeSettings>
+  /** Further settings of the nodes, in order. */
+  eachNode?: Partial<NodeSettings>[]
   /** Of nodes, in order; default the machine's. */
   clocks?: SystemClock[]
 }
@@ -65,7 +67,7 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
     const { join_token } = (await api('POST', '/api/v1/edge-nodes', { name: `node-${i + 1}` })) as {
       join_token: string
     }
-    const own = { ...(await nodeAt(dir, i, join_token)), ...draft.node }
+    const own = { ...(await nodeAt(dir, i, join_token)), ...draft.node, ...draft.eachNode?.[i] }
     settings.push(own)
     nodes.push(await startNode(own, program(i)))
   }

@@ -1,4 +1,4 @@
-/** Runs `cairn connect` in this process, for a user with a home of their own. */
+/** Runs `cairn connect` and other commands in this process, for a user with a home of their own. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { PassThrough } from 'node:stream'
@@ -13,17 +13,24 @@ export interface LaptopOptions {
   interactive?: boolean
   /** The system to act as. Default: this one. */
   platform?: NodeJS.Platform
+  onOutput?: (text: string) => void
 }
 
-export async function connectAt(
-  home: string,
-  args: string[],
-  options: LaptopOptions = {},
-): Promise<{ code: number; output: string }> {
+export interface CommandResult {
+  code: number
+  output: string
+}
+
+export function connectAt(home: string, args: string[], options: LaptopOptions = {}): Promise<CommandResult> {
+  return cairnAt(home, ['connect', ...args], options)
+}
+
+export async function cairnAt(home: string, args: string[], options: LaptopOptions = {}): Promise<CommandResult> {
   const { environment = {}, folder = home, typed = '', interactive = false, platform = process.platform } = options
   let output = ''
   const out = new PassThrough().on('data', (chunk) => {
     output += chunk
+    options.onOutput?.(String(chunk))
   })
   const terminal = {
     out,
@@ -36,7 +43,7 @@ export async function connectAt(
     environment,
     platform,
   }
-  const code = await runProgram(['connect', ...args], terminal)
+  const code = await runProgram(args, terminal)
   await new Promise((resolve) => out.on('end', resolve).end())
   return { code, output }
 }
