@@ -1,10 +1,12 @@
 // `build.mjs FOLDER`: builds the program, and every source as a module of its own for tests and benches. The program is bundled with the
 // packages that it uses, since loading two thousand small files takes longer than everything else in a start. What is imported only when it
 // is needed stays in files of its own. With `--only-program` after the folder, the modules are left out, which halves the time.
+// The program carries the small client, which primaries and nodes serve.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { buildSmallClient } from './small-client/build.mjs'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const outdir = resolve(root, process.argv[2] ?? 'dist')
@@ -57,15 +59,12 @@ const common = {
   logLevel: 'warning',
 }
 
-if (process.argv[3] !== '--only-program') await build({ ...common, entryPoints: files, outbase: '.' })
-const { metafile } = await build({
+const bundle = {
   ...common,
   entryPoints: Object.fromEntries(Object.entries(PROGRAMS).filter(([, source]) => existsSync(join(root, source)))),
   bundle: true,
   splitting: true,
   chunkNames: 'program/[name]-[hash]',
-  external: NOT_BUNDLED,
-  plugins: [levelBinary],
   metafile: true,
   // An import() of a package in CommonJS would have no names.
   mainFields: ['module', 'main'],
@@ -73,7 +72,12 @@ const { metafile } = await build({
   banner: {
     js: "import { createRequire as requireFrom } from 'node:module'\nconst require = requireFrom(import.meta.url)",
   },
-})
+}
+if (process.argv[3] !== '--only-program') await build({ ...common, entryPoints: files, outbase: '.' })
+const [{ metafile }] = await Promise.all([
+  build({ ...bundle, external: NOT_BUNDLED, plugins: [levelBinary] }),
+  buildSmallClient(bundle),
+])
 writeFileSync(join(outdir, 'bundled.json'), JSON.stringify(bundledPackages(metafile)))
 
 /** Folders of the packages that have code in the program, for its bill of materials. */

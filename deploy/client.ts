@@ -6,6 +6,7 @@
  */
 
 import type { PrimaryHealth } from '../primary/main.js'
+import { CLIENT_HEADER } from '../protocol/contract/wire/client-offer.js'
 import { deadline } from '../protocol/runtime/deadline.js'
 import { type ErrorKind, RegistryError } from '../protocol/runtime/errors.js'
 import { ProxyError } from '../protocol/runtime/outbound/proxy.js'
@@ -24,6 +25,8 @@ import type {
   RestRoute,
   StreamedBody,
 } from './routes.js'
+import { IS_SMALL_CLIENT } from './small-client/edition.js'
+import { noteOffer } from './small-client/outdated.js'
 
 export interface ClientOptions {
   /** Scheme and authority, without a trailing slash. */
@@ -160,7 +163,11 @@ export class Client {
     const signals = [request.signal, this.#signal].filter((signal) => signal !== undefined)
     const init: RequestInit & { duplex?: 'half' } = {
       method,
-      headers: { ...request.headers, ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }) },
+      headers: {
+        ...request.headers,
+        ...(IS_SMALL_CLIENT && { [CLIENT_HEADER]: '?' }),
+        ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
+      },
       // A redirect could send the credentials to another server. The REST API never redirects.
       redirect: 'manual',
       signal: AbortSignal.any(signals),
@@ -170,9 +177,11 @@ export class Client {
       init.duplex = 'half'
     }
     const reply = await this.#fetch(path, init)
+    noteOffer(this.url, reply.headers.get(CLIENT_HEADER))
     if (reply.ok || request.accept?.includes(reply.status)) return reply
     const isLogin = path.startsWith('/api/v1/auth/login') || path.startsWith('/api/v1/auth/oidc')
-    const error = await refusal(reply, this.url, this.#token === undefined && !isLogin)
+    const proxy = this.#send ? undefined : await connections.proxyTo(new URL(this.url))
+    const error = await refusal(reply, this.url, this.#token === undefined && !isLogin, proxy?.url.host)
     if (error.message !== UNKNOWN_ROUTE || !path.startsWith('/api/v1/')) throw error
     const lacking = `${this.url} does not know ${method} ${path.replace(/\?.*/s, '')}`
     throw new RegistryError('missing', `The primary is older than this command, and must be upgraded: ${lacking}`, {
@@ -233,11 +242,11 @@ function bodyOf(body: StreamedBody): NonNullable<RequestInit['body']> {
   return ReadableStream.from(body) as NonNullable<RequestInit['body']>
 }
 
-async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise<RegistryError> {
+async function refusal(reply: Response, url: string, mayLogIn: boolean, proxy?: string): Promise<RegistryError> {
   const text = await readText(reply, MAX_ERROR_BYTES).catch(() => '')
   const document = record(jsonIn(text))
   const said = [document.detail, document.error, document.title].find((text) => typeof text === 'string' && text !== '')
-  const answer = typeof said === 'string' ? printable(said) : await foreignAnswer(reply.status, url)
+  const answer = typeof said === 'string' ? printable(said) : foreignAnswer(reply.status, url, proxy)
   const sentence = reply.status === 401 && mayLogIn ? `${answer}. \`cairn login --url ${url}\` stores some` : answer
   const kind = KINDS[reply.status] ?? (reply.status >= 500 ? 'upstream' : 'invalid')
   // What the command line gave is as wrong if only the server notices it. The code 'usage' decides the exit code.
@@ -252,9 +261,8 @@ async function refusal(reply: Response, url: string, mayLogIn: boolean): Promise
 }
 
 /** A reply without Cairn's words may be the page of a proxy. One that inspects TLS shows its errors in this way. */
-async function foreignAnswer(status: number, url: string): Promise<string> {
-  const proxy = await connections.proxyTo(new URL(url)).catch(() => undefined)
-  return proxy ? `The proxy ${proxy.url.host} answered ${status} for ${url}` : `${url} answered ${status}`
+function foreignAnswer(status: number, url: string, proxy: string | undefined): string {
+  return proxy ? `The proxy ${proxy} answered ${status} for ${url}` : `${url} answered ${status}`
 }
 
 /** Shortens a server's text and replaces its control characters, so that it can be shown in a terminal. */

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 /** A command without an entry has the page of the command above it. */
 export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'first-steps/install': ['up', 'primary', 'version'],
+  'first-steps/client': ['update'],
   'first-steps/commands': ['login', 'logout', 'whoami', 'completion'],
   'operating/load-test': ['bench'],
   'clients/oci': ['repo mirror'],

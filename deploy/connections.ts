@@ -9,8 +9,8 @@ import { deadline } from '../protocol/runtime/deadline.js'
 import { type OutboundProxy, ProxyError, proxyFor, proxyRefusal } from '../protocol/runtime/outbound/proxy.js'
 
 const PROXY_TRIAL_MS = 30_000
-/** A firewall often drops direct connections silently, and the proxy's error should not wait long for that. */
-const DIRECT_TRIAL_MS = 3_000
+/** After this long the direct way is tried, and for this long. Firewalls drop connections silently, and so does a home's network. */
+const PATIENCE_MS = 3_000
 /** Proxies answer with these in the registry's place. */
 const PROXY_STATUSES = [403, 407, 502, 503, 504]
 
@@ -45,25 +45,30 @@ export class Connections {
 
   async #choose(url: URL): Promise<OutboundProxy | undefined> {
     let proxy: OutboundProxy | undefined
-    try {
+    const tryProxy = async () => {
       proxy = this.#proxyFor(url)
       if (proxy) await this.#try(url, proxy, PROXY_TRIAL_MS)
       return proxy
-    } catch (error) {
-      const isDirectWay = await this.#try(url, undefined, DIRECT_TRIAL_MS).then(
-        () => true,
-        () => false,
-      )
-      // Another status than 407 may be the registry's own, or that of its reverse proxy, and concern only this path.
-      if (!isDirectWay && error instanceof TrialAnswer) return proxy
-      if (!isDirectWay) throw error
-      const cause =
-        error instanceof ProxyError ? error.message : `The proxy ${proxy?.url.host} does not lead to ${url.host}`
-      this.#warn(
-        `${cause}. This command connects directly instead; package clients need ${url.hostname} in NO_PROXY for that.`,
-      )
-      return undefined
     }
+    const byProxy = tryProxy()
+    try {
+      return await abortable(byProxy, deadline(PATIENCE_MS))
+    } catch (error) {
+      const [direct] = await Promise.allSettled([this.#try(url, undefined, PATIENCE_MS)])
+      if (direct.status === 'fulfilled') {
+        const cause =
+          error instanceof ProxyError ? error.message : `The proxy ${proxy?.url.host} does not lead to ${url.host}`
+        this.#warn(
+          `${cause}. This command connects directly instead; package clients need ${url.hostname} in NO_PROXY for that.`,
+        )
+        return undefined
+      }
+    }
+    return byProxy.catch((error: unknown) => {
+      // Another status than 407 may be the registry's own, or that of its reverse proxy, and concern only this path.
+      if (error instanceof TrialAnswer) return proxy
+      throw error
+    })
   }
 
   /** The request has no credentials, and its connection serves the next one. A real request could not be repeated if it streams a body. */

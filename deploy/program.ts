@@ -49,6 +49,7 @@ import { statusCommand } from './commands/status.js'
 import { storageCommand } from './commands/storage.js'
 import { tokenCommand } from './commands/token.js'
 import { trustRootCommand } from './commands/trust-root.js'
+import { updateCommand } from './commands/update.js'
 import { uploadCommand } from './commands/upload.js'
 import { upstreamCommand } from './commands/upstream.js'
 import { usageCommand } from './commands/usage.js'
@@ -58,6 +59,8 @@ import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
 import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
+import { IS_SMALL_CLIENT, refuseIfForServers } from './small-client/edition.js'
+import { sayIfOutdated } from './small-client/outdated.js'
 import { registryFor, type Terminal } from './terminal.js'
 import { programVersion } from './version.js'
 
@@ -135,6 +138,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     doctorCommand(terminal, ended),
     configCommand(terminal),
     versionCommand(terminal),
+    updateCommand(terminal),
     completionCommand(terminal, () => cairn),
     benchCommand(terminal),
   ]
@@ -143,6 +147,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     command
       .exitOverride()
       .configureOutput({ writeOut: (text) => terminal.out.write(text), writeErr: (text) => terminal.err.write(text) })
+  if (IS_SMALL_CLIENT) everyCommand(cairn).forEach(refuseIfForServers)
   return cairn
 }
 
@@ -170,6 +175,8 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
     if (error instanceof RegistryError && error.manualUrl && !error.message.includes(error.manualUrl))
       terminal.err.write(`See ${error.manualUrl}\n`)
     return exitCodeOf(error)
+  } finally {
+    if (IS_SMALL_CLIENT && line[0] !== 'update') sayIfOutdated(terminal)
   }
 }
 

@@ -1,17 +1,8 @@
-/** Finds the package's folder, with package.json, migrations and node_modules, from the sources as well as from dist. */
-import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+/** Finds the files of the program. */
+import { join } from 'node:path'
+import { packageRoot } from '../protocol/runtime/package-root.js'
 
-export function packageRoot(): string {
-  let folder = dirname(fileURLToPath(import.meta.url))
-  while (!existsSync(join(folder, 'package.json'))) {
-    const parent = dirname(folder)
-    if (parent === folder) throw new Error('package.json was not found above the program')
-    folder = parent
-  }
-  return folder
-}
+export { packageRoot }
 
 /** A file of the build, by its path below dist. */
 export function built(path: string): string {

@@ -156,8 +156,11 @@ function replace(from, to) {
 
 /** Names, sizes and times of all sources: reading a few hundred entries takes milliseconds. */
 function sources() {
-  // The program contains its dependencies.
-  const lines = ['tsconfig.json', 'package-lock.json', 'deploy/build.mjs'].map((name) => statLine(join(root, name)))
+  const builders = ['deploy/build.mjs', 'deploy/small-client/build.mjs', 'deploy/packaging/bill.mjs']
+  // The program contains its dependencies, and the small client its version.
+  const lines = ['tsconfig.json', 'package.json', 'package-lock.json', ...builders].map((name) =>
+    statLine(join(root, name)),
+  )
   for (const folder of SOURCES) {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true }))
       if (entry.isFile() && entry.name.endsWith('.ts'))

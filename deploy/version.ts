@@ -19,3 +19,8 @@ export function programCommit(): string | undefined {
   const note = built('about/commit')
   return (existsSync(note) && readFileSync(note, 'utf8').trim()) || undefined
 }
+
+/** Positive if the first version of Cairn is the later one. */
+export function compareVersions(one: string, other: string): number {
+  return one === other ? 0 : one.localeCompare(other, 'en', { numeric: true })
+}

@@ -7,6 +7,7 @@ import { accessFeature } from './access/feature.js'
 import { advisoriesFeature, advisoryUpdatesFeature } from './advisories/feature.js'
 import { aheadFeature } from './ahead/feature.js'
 import { blobsFeature, cacheFeature } from './cache/feature.js'
+import { clientPackageFeature } from './client-package/feature.js'
 import type { NodeProcessParts } from './feature.js'
 import { NodeFeatures } from './feature-list.js'
 import { heartbeatFeature } from './heartbeat/feature.js'
@@ -50,6 +51,7 @@ export const NODE_FEATURES = new NodeFeatures<NodeProcessParts>()
   .add(syncFeature)
   .add(catalogueFeature)
   .add(trafficFeature)
+  .add(clientPackageFeature)
   // These three only start something, and provide no parts.
   .add(advisoryUpdatesFeature)
   .add(heartbeatFeature)

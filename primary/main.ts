@@ -88,6 +88,7 @@ async function compose(
       metrics,
       tracing,
       log,
+      clientOffer: parts.clientPackages.known,
       health: () => healthOf(parts),
       ready: parts.databaseProblem,
       impaired: () => FEATURES.impairments(parts),

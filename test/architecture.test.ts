@@ -40,6 +40,7 @@ const FLOORS = [
 const NODE_FLOORS = [
   'heartbeat',
   'serving',
+  'client-package',
   'repositories',
   'sync',
   'ahead',

@@ -26,6 +26,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'admin/pages/repositories/addresses.ts': ['oci'],
   'deploy/commands/repo-mirror.ts': ['oci'],
   'deploy/commands/build.ts': ['generic'],
+  // Cairn itself is installed with npm.
+  'deploy/small-client/update.ts': ['npm'],
   // It is an example.
   'primary/integrations/plugins/samples.ts': ['npm'],
   // It interprets what an earlier release has stored.

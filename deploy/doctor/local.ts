@@ -66,7 +66,8 @@ async function clientOf({ data, host, port, tls }: PartSettings, terminal: Termi
   const own = await readFile(join(data, LOCAL_TOKEN_FILE), 'utf8').catch(() => undefined)
   const token = own?.trim() ?? (await registryFor({ url }, terminal)).token
   const pin = tls && (await pinOf(tls.certFile).catch(() => undefined))
-  if (pin === undefined) return new Client({ url, token })
+  // A part on this machine is never asked through a proxy, whatever address it listens on.
+  if (pin === undefined) return new Client({ url, token, send: fetch })
   const dispatcher = new Agent({ connect: pinned(pin) })
   const send = (to: string, init: object) => undiciFetch(to, { ...init, dispatcher }) as Promise<Response>
   return new Client({ url, token, send })

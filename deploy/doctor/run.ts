@@ -6,6 +6,7 @@ import type { PartName } from '../claim.js'
 import { printable } from '../client.js'
 import { typedSettings } from '../commands/options.js'
 import { EXIT } from '../exit-code.js'
+import { IS_SMALL_CLIENT, needFullProgram } from '../small-client/edition.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { makeBundle, writeBundle } from './bundle.js'
 import { isUndirected, type LocalPart, localPart } from './examined-part.js'
@@ -39,7 +40,10 @@ async function examined(flags: DoctorFlags, terminal: Terminal, system: SystemLa
   const wantsBundle = flags.bundle !== undefined
   const outcome = async (examination: Examination, local?: LocalPart): Promise<DoctorOutcome> =>
     wantsBundle ? { ...examination, bundle: await makeBundle(examination, local, terminal) } : examination
+  if (IS_SMALL_CLIENT && (part !== undefined || Object.keys(typed).some((key) => key !== 'url')))
+    needFullProgram('Examining a primary or node on this machine')
   try {
+    if (IS_SMALL_CLIENT) return await outcome(await examineRunning(await connect(flags, terminal)))
     if (service === undefined && (await isUndirected(part, typed, terminal))) {
       const installed = await examineInstallation(system, { part, typed, wantsBundle }, terminal)
       if (installed) return installed

@@ -1,4 +1,8 @@
 // Bills of materials in CycloneDX 1.6. Scanners cannot see the packages that the build has bundled, so the build itself names them.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const LICENCE = /^(licen[cs]e|copying|notice)/i
 
 export function billOf({ name, version, license }, components) {
   // A version that was installed in two folders is listed once.
@@ -29,4 +33,13 @@ export function npmComponent({ name, version, license }, locked) {
 export function programComponent(name, version, vendorAndProduct) {
   const cpe = `cpe:2.3:a:${vendorAndProduct}:${version}:*:*:*:*:*:*:*`
   return { type: 'application', name, version, purl: `pkg:generic/${name}@${version}`, cpe }
+}
+
+/** The name of the package in a folder, followed by its licences and notices. */
+export function licenceText(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const texts = readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isFile() && LICENCE.test(entry.name))
+    .map((entry) => readFileSync(join(folder, entry.name), 'utf8'))
+  return [`==== ${name} ${version} (${license ?? 'see below'})\n`, ...texts].join('\n')
 }

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { billOf, npmComponent } from './bill.mjs'
+import { billOf, LICENCE, licenceText, npmComponent } from './bill.mjs'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
 const dist = resolve(root, process.argv[2] ?? 'dist')
@@ -17,7 +17,6 @@ const COPIED = {
   'classic-level': /^(binding\.js|prebuilds\/(linux-x64|linux-arm64|darwin-x64\+arm64)\/.+)$/,
   'node-gyp-build': /^(index|node-gyp-build)\.js$/,
 }
-const LICENCE = /^(licen[cs]e|copying|notice)/i
 
 rmSync(join(dist, 'node_modules'), { recursive: true, force: true })
 for (const [name, used] of Object.entries(COPIED)) {
@@ -39,7 +38,7 @@ const about = join(dist, 'about')
 mkdirSync(about, { recursive: true })
 writeFileSync(join(about, 'commit'), `${findCommit() ?? ''}\n`)
 writeFileSync(join(about, 'bill.cdx.json'), `${JSON.stringify(billOf(manifest, components), null, 2)}\n`)
-writeFileSync(join(about, 'licences.txt'), folders.map(licenceOf).join('\n'))
+writeFileSync(join(about, 'licences.txt'), folders.map((folder) => licenceText(join(root, folder))).join('\n'))
 
 /** official-uws.mjs leaves the digest of its archive in the folder that it has replaced. */
 function componentOf(folder) {
@@ -48,14 +47,6 @@ function componentOf(folder) {
   if (!existsSync(digest)) return npmComponent(installed, locked[folder])
   const component = npmComponent(installed, { integrity: readFileSync(digest, 'utf8') })
   return { ...component, purl: `pkg:github/unetworking/uwebsockets.js@v${installed.version}` }
-}
-
-function licenceOf(folder) {
-  const { name, version, license } = readJson(root, folder, 'package.json')
-  const texts = readdirSync(join(root, folder), { withFileTypes: true })
-    .filter((entry) => entry.isFile() && LICENCE.test(entry.name))
-    .map((entry) => readFileSync(join(root, folder, entry.name), 'utf8'))
-  return [`==== ${name} ${version} (${license ?? 'see below'})\n`, ...texts].join('\n')
 }
 
 /** The variable COMMIT, else the commit of the clone. The build of an image has no Git, and gets only the references of .git. */

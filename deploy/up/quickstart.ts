@@ -34,7 +34,7 @@ export async function localAdministrator(primary: PlannedPart): Promise<Client> 
       'unavailable',
       `${join(primary.data, LOCAL_TOKEN_FILE)} is missing, so nothing can be set up at the primary`,
     )
-  return new Client({ url: primary.url, token })
+  return new Client({ url: primary.url, token, send: fetch })
 }
 
 export async function hasJoined(node: PlannedPart): Promise<boolean> {
@@ -118,10 +118,10 @@ async function create(client: Client, { key, ...settings }: Draft & { format: st
 
 /** Whether the administrator has this password. An earlier start may have set another one, and only a valid password is shown. */
 export async function isPassword(primary: PlannedPart, password: string): Promise<boolean> {
-  const client = new Client({ url: primary.url, token: undefined })
+  const client = new Client({ url: primary.url, token: undefined, send: fetch })
   try {
     const session = await client.call('POST /auth/login', { body: { username: 'admin', password } })
-    const signedIn = new Client({ url: primary.url, token: session.access_token })
+    const signedIn = new Client({ url: primary.url, token: session.access_token, send: fetch })
     await signedIn.call('POST /auth/logout', { body: { refresh_token: session.refresh_token } })
     return true
   } catch (error) {

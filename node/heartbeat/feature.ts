@@ -9,6 +9,7 @@ import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import { hasJoinedItself } from '../../protocol/registry/access/join-secret.js'
 import type { TokenUses } from '../../protocol/registry/access/uses.js'
 import type { RefusalTally } from '../../protocol/registry/rules/refusal-tally.js'
+import type { KeptClient } from '../client-package/kept-client.js'
 import { type NodeProcessParts, nodeFeature, type RunningNodeParts } from '../feature.js'
 import type { LinkParts } from '../link/feature.js'
 import { rejoin } from '../membership/identity.js'
@@ -29,6 +30,7 @@ interface HeartbeatNeeds extends NodeProcessParts, LinkParts, ReplicaParts, Mesh
   refusals: RefusalTally
   gaps: RecordGaps
   prefetch: Prefetch
+  clientPackages: KeptClient
   served: TrafficTally
 }
 
@@ -60,6 +62,7 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return
+    if (reply.clientTag !== undefined && !own.current.ephemeral) parts.clientPackages.hear(reply.clientTag)
     void parts.roundTrip.measureIfDue()
     if (!isDeepStrictEqual(reply.repositories, own.current.repositories)) await follow.reloadVisible()
     const onRenewed = () => mesh.renew()

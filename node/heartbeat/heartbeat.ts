@@ -48,6 +48,8 @@ const replySchema = z.object({
   everyMs: z.number().positive().max(3_600_000).optional(),
   /** The end of the primary's log, if this node is behind it. Older primaries do not tell. */
   logNumber: z.number().optional(),
+  /** Names the small client that the primary offers. Older primaries have none. */
+  clientTag: z.string().max(64).optional(),
   /** A checkpoint for a witness to cosign. */
   cosign: z.string().max(4096).optional(),
 })
@@ -159,7 +161,7 @@ export class HeartbeatSender {
     await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
-    const { cosign: _, everyMs: _pause, logNumber: _number, peers, ...lasting } = learned
+    const { cosign: _, clientTag: _tag, everyMs: _pause, logNumber: _number, peers, ...lasting } = learned
     await this.#remember(JSON.stringify({ peers, ...lasting }))
   }
 

@@ -11,6 +11,7 @@ import type { KnownAdvisories } from '../../protocol/registry/advisories/known.j
 import type { Catalogue } from '../../protocol/registry/catalogue/catalogue.js'
 import type { Registry } from '../../protocol/registry/serving/registry.js'
 import { type AddressParts, addressesEndpoint } from '../../protocol/rest/api/addresses.js'
+import { type ClientPackages, clientPackageEndpoints } from '../../protocol/rest/api/client-package.js'
 import { type Doctor, doctorEndpoint, type WarningsParts, warningsEndpoint } from '../../protocol/rest/api/doctor.js'
 import { withOwnApiPath } from '../../protocol/rest/api/foreign-paths.js'
 import { endpointMatcher } from '../../protocol/rest/api/match.js'
@@ -40,6 +41,7 @@ export interface RestParts extends WarningsParts, Pick<AddressParts, 'addressBoo
   prover: Prover
   advisories: KnownAdvisories
   doctor: Doctor
+  clientPackages: ClientPackages
   version: string
   /** Whether this node serves callers without credentials. */
   anonymous: boolean
@@ -72,6 +74,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     ...readEndpoints(known),
     ...proofEndpoints({ ...known, prover }),
     addressesEndpoint({ ...known, addressBook: parts.addressBook }),
+    ...clientPackageEndpoints(parts),
     doctor,
     warningsEndpoint(parts),
   ]

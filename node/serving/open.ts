@@ -31,6 +31,7 @@ export interface ClientPortParts
   extends Omit<NodeHealthParts, 'engine'>,
     Pick<RestParts, 'replica' | 'gate' | 'registry' | 'catalogue' | 'holds' | 'prover' | 'advisories' | 'forwarding'> {
   link: PrimaryLink
+  clientPackages: RestParts['clientPackages']
   pending: Pending
   publishes: Publishing
   removal: NodeRemoval
@@ -85,6 +86,7 @@ export async function openClientPort(settings: NodeSettings, parts: ClientPortPa
     registry,
     metrics,
     log,
+    clientOffer: () => parts.clientPackages.known(),
     ...health,
   })
   const userOf = (authorization: string) => gate.known(authorization)?.name

@@ -1,11 +1,14 @@
 /** The fleet: its nodes and their leases, the port that answers them, and the proofs that their witnesses cosign. */
 
+import { errorFields } from '../../protocol/process/observe/log.js'
 import { addressesEndpoint } from '../../protocol/rest/api/addresses.js'
+import { clientPackageEndpoints } from '../../protocol/rest/api/client-package.js'
 import { proofEndpoints } from '../../protocol/rest/api/proofs.js'
 import { Prover } from '../../protocol/stores/proofs/prover.js'
 import { provableLog } from '../database/log/postgres-log.js'
 import { feature, type ProcessParts } from '../feature.js'
 import { checkFleetAddress, checkNodes } from './checks.js'
+import { openClientPackages } from './client-packages.js'
 import { copiesEndpoint } from './copies.endpoints.js'
 import { leaseEndpoints } from './leases.endpoints.js'
 import { lockSurveyEndpoints } from './lock-surveys.endpoints.js'
@@ -17,10 +20,12 @@ import { overviewEndpoint } from './overview.endpoints.js'
 
 async function open(parts: ProcessParts & OpenFleetParts) {
   const { pool, state: metadata, signer, signing, keys } = parts.storage
-  const { endpoints: fleetPort, ...fleet } = await openFleet(parts.settings, parts)
+  const onUnkept = (error: unknown) => parts.log.warn(errorFields(error), 'the small client was not kept')
+  const clientPackages = await openClientPackages({ root: parts.root, data: parts.settings.data, signing, onUnkept })
+  const { endpoints: fleetPort, ...fleet } = await openFleet(parts.settings, parts, clientPackages)
   const witnessed = () => fleet.witnesses.newest
   const prover = new Prover({ log: provableLog(pool, signer), metadata, keys: signing.publicKeys, witnessed })
-  return { ...fleet, fleetPort, fleet: keys.fleet, prover, authorOf: prover.authorOf.bind(prover) }
+  return { ...fleet, clientPackages, fleetPort, fleet: keys.fleet, prover, authorOf: prover.authorOf.bind(prover) }
 }
 
 export const fleetFeature = feature({
@@ -28,6 +33,7 @@ export const fleetFeature = feature({
   endpoints: [
     nodeEndpoints,
     addressesEndpoint,
+    clientPackageEndpoints,
     copiesEndpoint,
     meshEndpoints,
     lockSurveyEndpoints,

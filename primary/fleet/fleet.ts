@@ -7,6 +7,7 @@
  *     POST join          {secret, name, peer, publicKey}   -> {node, certificate, fleet, logKey, successions}
  *     POST renew                                           -> {certificate}
  *     POST heartbeat     {position, addresses, cache, …}   -> {peers?, peersTag, everyMs, policies, cosign?, …}
+ *     GET  client, client/{digest}                         -> the offer of the small client (wire/client-offer.ts), and a package
  *     GET  feed?hub                                        -> frames without end; hub: the node passes notices on to others
  *     GET  log?after&limit                                 -> frames: entries, then a checkpoint that covers them
  *     POST range                                           wire/range.ts
@@ -59,6 +60,7 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import type { Gate } from '../../protocol/registry/access/gate.js'
 import { isOutage } from '../../protocol/registry/kinds/checks.js'
 import type { IndexProgress } from '../../protocol/registry/serving/index-progress.js'
+import type { ClientPackages } from '../../protocol/rest/api/client-package.js'
 import { collect } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { sha256 } from '../../protocol/runtime/sha256.js'
@@ -106,6 +108,7 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   addressBook: () => Promise<AddressBook>
   /** undefined: every node needs a join token. */
   selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
+  clientPackages: ClientPackages
   witnesses: Witnesses
   baselines: BaselinePublisher
   rowLender: RowLender
@@ -178,6 +181,12 @@ export class Fleet {
         return this.#heartbeat(node, request)
       case 'GET addresses':
         return json(await this.#options.addressBook())
+      case 'GET client': {
+        const { clientPackages } = this.#options
+        if (argument === '') return json((await clientPackages.offer()) ?? {})
+        const body = await clientPackages.bytes(argument)
+        return body ? { status: 200, headers: BYTES, body } : empty(404)
+      }
       case 'GET feed': {
         const parts = { ...this.#options, isHub: query.has('hub') }
         return {
@@ -348,6 +357,7 @@ export class Fleet {
     return json({
       peers: peersTag === knownTag ? undefined : peers,
       peersTag,
+      clientTag: this.#options.clientPackages.known()?.sha256.slice(0, 16),
       seenAt: request.remote,
       logNumber: status.position.number < metadata.head.number ? metadata.head.number : undefined,
       everyMs: members.pauseMs(status),

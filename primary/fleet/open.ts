@@ -9,6 +9,7 @@ import type { AddressBook } from '../../protocol/contract/wire/address-book.js'
 import { clientUrls } from '../../protocol/http/origin.js'
 import type { Logger } from '../../protocol/process/observe/log.js'
 import type { PrimarySettings } from '../../protocol/process/settings.js'
+import type { ClientPackages } from '../../protocol/rest/api/client-package.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import { KeptPatches } from '../../protocol/stores/deltas/kept-patches.js'
 import type { BaselinePublisher } from '../database/log/baselines.js'
@@ -72,7 +73,11 @@ export interface OpenFleetParts
   life: Lifetime
 }
 
-export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts): Promise<OpenFleet> {
+export async function openFleet(
+  settings: PrimarySettings,
+  parts: OpenFleetParts,
+  clientPackages: ClientPackages,
+): Promise<OpenFleet> {
   const { storage, access, upstreams, baselines, webhooks, log, life } = parts
   const { pool, state, rows, ledger, blobs, keys, signing, signer, pieceRequests, clock } = storage
   const { accounts, gate } = access
@@ -149,6 +154,7 @@ export async function openFleet(settings: PrimarySettings, parts: OpenFleetParts
     signer,
     members: nodes,
     addressBook,
+    clientPackages,
     selfJoined,
     witnesses,
     baselines,

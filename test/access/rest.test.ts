@@ -181,6 +181,9 @@ const ASKS: Record<string, Asks> = {
   'log.get': 'anyone',
   'log.consistency': 'anyone',
   'openapi.get': 'anyone',
+  'client.get': 'anyone',
+  'client.download': 'anyone',
+  'client.view': 'anyone',
 }
 
 const PARAMETERS = {
@@ -191,6 +194,7 @@ const PARAMETERS = {
   member_key: 'theirs',
   subject: 'a/subject',
   place: 'somewhere',
+  digest: 'some-digest',
 }
 const QUERIES: Record<string, (flower: string) => string> = {
   'repositories.explain': () => 'package=com.example:violet',

@@ -1,4 +1,4 @@
-/** The command's way through a proxy, and around one that fails. */
+/** The command's way through a proxy, and around one that fails. test/clients/laptop-proxy.test.ts has a real Squid. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
@@ -48,6 +48,11 @@ for (const status of [403, 407, 503])
     assert.deepEqual([await put(), await put(), proxy.asked.length], ['streamed', 'streamed', 1])
     assert.match(warnings.join('\n'), /^The proxy [^\n]+ connects directly instead[^\n]+NO_PROXY[^\n]+$/)
   })
+
+it('a registry that answers directly stays usable if the proxy is silent', async (t) => {
+  const { warnings, put } = await office(t, { isSilent: true })
+  assert.deepEqual([await put(), warnings.length], ['streamed', 1])
+})
 
 it("without a direct way, the error is the proxy's, and does not have its password", async (t) => {
   const { url, proxy, put, stop } = await office(t, { login: 'ann:right' }, 'ann:wrong@')

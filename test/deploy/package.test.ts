@@ -244,6 +244,7 @@ async function publishAndInstall(cairn: string): Promise<void> {
   try {
     const [primary, node] = parts
     assert.ok(primary && node)
+    assert.equal((await fetch(`${node.url}/api/v1/client`)).status, 200)
     const registry = `${site}/repository/npm-local/`
     await writeFile(join(author, '.npmrc'), `${registry.slice('http:'.length)}:_auth=${authorization.split(' ')[1]}\n`)
     await mkdir(join(author, 'hello'))

@@ -824,6 +824,7 @@ async function build({ pool }: TestDatabase) {
     backupSetup: over({}) as BackupSetup,
     mailSetup: over({}) as MailSetup,
     addressBook: async () => ({ primary: [], nodes: [] }),
+    clientPackages: { known: () => undefined, offer: async () => undefined, bytes: async () => undefined },
     takeSnapshot: async () => assert.fail(),
     repositoryRestores: { begin: async () => assert.fail() },
     storageChecks: { begin: async () => assert.fail() },

@@ -27,7 +27,7 @@ export interface TestFleet {
   admin: string
   /** Ends the primary, and an embedded database; `startPrimary` brings it back on the same ports. */
   stopPrimary(): Promise<void>
-  startPrimary(changed?: Partial<PrimarySettings>): Promise<void>
+  startPrimary(changed?: Partial<PrimarySettings>, program?: { root: string }): Promise<void>
   stopNode(index: number): Promise<void>
   startNode(index: number): Promise<void>
   /** JSON REST call at the primary as administrator; throws for a status of 400 and above. */
@@ -82,8 +82,8 @@ export async function testFleet(draft: FleetDraft = {}): Promise<TestFleet> {
       await primary?.close()
       primary = undefined
     },
-    startPrimary: async (changed) => {
-      primary ??= await startPrimary({ ...primarySettings, ...changed }, PROGRAM)
+    startPrimary: async (changed, program) => {
+      primary ??= await startPrimary({ ...primarySettings, ...changed }, { ...PROGRAM, ...program })
     },
     stopNode: async (index) => {
       await nodes[index]?.close()

@@ -17,9 +17,16 @@ interface ProxyRules {
   challenge?: string
   /** The answer to every request. */
   status?: number
+  /** It takes requests for http addresses, and never answers. */
+  isSilent?: boolean
 }
 
-export async function forwardProxy({ login, challenge = 'Basic', status }: ProxyRules = {}): Promise<ForwardProxy> {
+export async function forwardProxy({
+  login,
+  challenge = 'Basic',
+  status,
+  isSilent,
+}: ProxyRules = {}): Promise<ForwardProxy> {
   const asked: string[] = []
   const sockets = new Set<Socket>()
   const refusalOf = ({ method, url, headers }: IncomingMessage): number | undefined => {
@@ -27,6 +34,7 @@ export async function forwardProxy({ login, challenge = 'Basic', status }: Proxy
     return login !== undefined && headers['proxy-authorization'] !== `Basic ${btoa(login)}` ? 407 : status
   }
   const server = createServer((incoming, outgoing) => {
+    if (isSilent) return
     const refusal = refusalOf(incoming)
     if (refusal) return void outgoing.writeHead(refusal, { 'proxy-authenticate': challenge }).end('<html>No</html>')
     const { port, pathname, search } = new URL(incoming.url ?? '')

@@ -13,6 +13,7 @@ import type { AdminPage, LiveContext, PageContext } from '../page.js'
 import { inboxSection } from '../protection/inbox.js'
 import { firstSteps } from './first-steps.js'
 import { searchBox } from './search.js'
+import { smallClientPages } from './small-client.js'
 
 type NewPackage = Omit<z.output<typeof publishList>['items'][number], 'published_at'> & { published_at: string | null }
 type Popular = z.output<typeof popularList>['items'][number]
@@ -51,6 +52,7 @@ export const homePages: readonly AdminPage[] = [
     },
     live: async (context) => newSection(await newestOf(context.rest), context),
   },
+  ...smallClientPages,
 ]
 
 /** Only the primary knows each publish and its author. A node knows which packages have changed last. */

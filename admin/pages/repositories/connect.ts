@@ -105,7 +105,7 @@ async function connectView(context: PageContext, client: string | null, token?: 
     title: `Connect to ${key}`,
     content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
 <section><h2>${isCi && !token ? 'Choose how the job logs in' : 'Token'}</h2>${credential}</section>
-<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${offer.content}${clientTabs(tabs, client)}${has_setup && connectCommand(context.site, key)}</section></div>`,
+<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${offer.content}${clientTabs(tabs, client)}${has_setup && (await connectCommand(context, key))}</section></div>`,
   }
 }
 

@@ -4,6 +4,7 @@ import { command } from '../../../protocol/runtime/shell-command.js'
 import { copyableLines } from '../../copy.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
+import { installOffer } from '../packages/small-client.js'
 import type { PageContext } from '../page.js'
 
 export interface NodeOffer {
@@ -35,6 +36,7 @@ export async function nodeOffer({ rest, visitor, site, path, query }: PageContex
       }
 }
 
-export function connectCommand(site: string, key: string): Content {
-  return html`<h3>Or with one command</h3><p class="note">The program <code>cairn</code> finds the nearest node, and sets up the clients that are installed.</p>${copyableLines(command`cairn connect --url ${site} --repository ${key}`, 'cairn connect')}`
+export async function connectCommand(context: PageContext, key: string): Promise<Content> {
+  const { site } = context
+  return html`<h3>Or with one command</h3><p class="note">The program <code>cairn</code> finds the nearest node, and sets up the clients that are installed.</p>${copyableLines(command`cairn connect --url ${site} --repository ${key}`, 'cairn connect')}${await installOffer(context)}`
 }

@@ -3,6 +3,7 @@
  * the repositories. The primary and the nodes share this.
  */
 
+import { CLIENT_HEADER, type ClientRelease, offerHeader } from '../../contract/wire/client-offer.js'
 import type { AccessLogEntry, HotHandler } from '../../http/dispatcher.js'
 import type { ServeOptions } from '../../http/engine/server.js'
 import type { Engine } from '../../http/engine.js'
@@ -38,6 +39,7 @@ export interface AppOptions {
   /** Whether the sender of a request may see which hosts the metrics are about. Default: no. */
   seesHosts?: (request: HttpRequest) => Promise<boolean>
   log: Logger
+  clientOffer?: () => ClientRelease | undefined
   health: () => Record<string, unknown>
   /** undefined: ready. Otherwise a sentence about what is missing. */
   ready: () => Promise<string | undefined>
@@ -47,12 +49,17 @@ export interface AppOptions {
 
 export function createApp(options: AppOptions): (request: HttpRequest) => Promise<Reply> | Reply {
   const answer = answering(options)
+  const finish = (request: HttpRequest, reply: Reply) => withOffer(request, withPathPrefix(request, reply), options)
   return (request) => {
     const reply = answer(request)
-    return reply instanceof Promise
-      ? reply.then((made) => withPathPrefix(request, made))
-      : withPathPrefix(request, reply)
+    return reply instanceof Promise ? reply.then((made) => finish(request, made)) : finish(request, reply)
   }
+}
+
+/** Tells the small client which version it should have. */
+function withOffer(request: HttpRequest, reply: Reply, { clientOffer }: AppOptions): Reply {
+  const offer = request.headers.has(CLIENT_HEADER) ? clientOffer?.() : undefined
+  return offer ? { ...reply, headers: { ...reply.headers, [CLIENT_HEADER]: offerHeader(offer) } } : reply
 }
 
 function answering(options: AppOptions): (request: HttpRequest) => Promise<Reply> | Reply {
