@@ -5,7 +5,8 @@ import type { Command } from 'commander'
 export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'first-steps/install': ['up', 'primary', 'version'],
   'first-steps/client': ['update'],
-  'first-steps/commands': ['login', 'logout', 'whoami', 'completion'],
+  'first-steps/commands': ['whoami', 'completion'],
+  'people/machines': ['login', 'logout', 'machine'],
   'operating/load-test': ['bench'],
   'clients/oci': ['repo mirror'],
   'clients/generic': ['put', 'get', 'ls', 'rm'],

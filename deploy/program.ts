@@ -4,7 +4,7 @@ import { type AddHelpTextContext, Command, CommanderError } from 'commander'
 import { RegistryError } from '../protocol/runtime/errors.js'
 import { manualPath } from '../protocol/runtime/manual.js'
 import { pageOfCommand } from './command-pages.js'
-import { loginCommand, logoutCommand, whoamiCommand } from './commands/account.js'
+import { loginCommand, logoutCommand, machineCommand, whoamiCommand } from './commands/account.js'
 import { advisoryCommand } from './commands/advisory.js'
 import { applyCommand } from './commands/apply.js'
 import { assessCommand } from './commands/assess.js'
@@ -61,7 +61,7 @@ import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
 import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
 import { IS_SMALL_CLIENT, refuseIfForServers } from './small-client/edition.js'
 import { sayIfOutdated } from './small-client/outdated.js'
-import { registryFor, type Terminal } from './terminal.js'
+import { registryUrl, type Terminal } from './terminal.js'
 import { programVersion } from './version.js'
 
 /** `ended`: called with an exit code that is no error of this program, such as that of a command run by `cairn run`. */
@@ -107,6 +107,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     advisoryCommand(terminal, ended),
     upstreamCommand(terminal),
     tokenCommand(terminal),
+    machineCommand(terminal),
     leaseCommand(terminal),
     providerCommand(terminal),
     trustCommand(terminal),
@@ -183,7 +184,7 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
 /** Ends a help text with its page at the configured registry. Commander cannot do this itself, because it does not wait for settings to be read. */
 async function printManualLink({ command, error }: AddHelpTextContext, terminal: Terminal): Promise<void> {
   // Help must also work while the settings are broken. It names only the path then.
-  const { url } = await registryFor(command.opts(), terminal).catch(() => ({ url: '' }))
+  const url = await registryUrl(command.opts(), terminal).catch(() => '')
   const stream = error ? terminal.err : terminal.out
   stream.write(`\nManual: ${url}${manualPath(pageOfCommand(command))}\n`)
 }

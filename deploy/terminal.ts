@@ -2,6 +2,7 @@
 
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
+import { RegistryError } from '../protocol/runtime/errors.js'
 import { Client, listOf, printable } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
 import { withSecretFiles } from './config/secret-files.js'
@@ -56,6 +57,15 @@ export async function registryFor(
   const token = await loginToken(login, terminal)
   if (isRenewalDue(login, Date.now())) await renewInPassing(new Client({ url, token }), login, terminal)
   return { url, token }
+}
+
+/** For commands that also work without a token, and so must not fail because the keychain is locked. */
+export function tokenIfAny(flags: ClientFlags, terminal: Terminal): Promise<string | undefined> {
+  return registryFor(flags, terminal).then(
+    ({ token }) => token,
+    (error: unknown) =>
+      error instanceof RegistryError && error.code === 'keychain' ? undefined : Promise.reject(error),
+  )
 }
 
 /** If nothing names a registry, and there is no token for the default one, it is the registry of the last login. */

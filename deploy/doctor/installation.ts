@@ -13,7 +13,7 @@ import type { PartName } from '../claim.js'
 import { optionOf, SETTINGS } from '../config/table.js'
 import { EXIT } from '../exit-code.js'
 import { built } from '../root.js'
-import { registryFor, type Terminal } from '../terminal.js'
+import { type Terminal, tokenIfAny } from '../terminal.js'
 import { checkDropIns } from './drop-ins.js'
 import { parseEnvironmentFile } from './environment-file.js'
 import type { DoctorOutcome } from './running.js'
@@ -57,7 +57,7 @@ export async function examineInstallation(
     .map((part) => ({ part, file: join(folder, `${part}.env`) }))
     .filter(({ file }) => existsSync(file))
   if (files.length === 0) return undefined
-  const isClient = async () => !question.part && (await registryFor({}, terminal)).token !== undefined
+  const isClient = async () => !question.part && (await tokenIfAny({}, terminal)) !== undefined
   if (!existsSync(system.state)) {
     const start = files.map(({ part }) => `\`systemctl enable --now cairn-${part}\``).join(' or ')
     const text = 'Cairn is installed, but no service has been started'
@@ -97,7 +97,7 @@ async function examineService(
 ): Promise<DoctorOutcome> {
   // A node keeps no token of its own, so a log-in at that node is passed on.
   const url = `http://127.0.0.1:${Number(variables.CAIRN_PORT) || SETTINGS.port.fallback[part]}`
-  const token = part === 'node' ? (await registryFor({ url }, terminal)).token : undefined
+  const token = part === 'node' ? await tokenIfAny({ url }, terminal) : undefined
   const env = { HOME: state, CAIRN_TOKEN: token, ...variables, PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }
   const [program = '', ...args] = [
     // Unlike the option `uid` of Node, runuser keeps the user's other groups, which may own the key of a certificate.

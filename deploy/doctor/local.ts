@@ -19,7 +19,7 @@ import { Client } from '../client.js'
 import { EXIT } from '../exit-code.js'
 import { portsOf, requireFreePorts } from '../ports.js'
 import { packageRoot } from '../root.js'
-import { registryFor, type Terminal } from '../terminal.js'
+import { type Terminal, tokenIfAny } from '../terminal.js'
 import type { LocalPart } from './examined-part.js'
 import { type Examination, examineRunning } from './running.js'
 
@@ -64,7 +64,7 @@ export async function examineLocal(local: LocalPart, terminal: Terminal, isServi
 async function clientOf({ data, host, port, tls }: PartSettings, terminal: Terminal): Promise<Client> {
   const url = `${tls ? 'https' : 'http'}://${bracketed(localHost(host))}:${port}`
   const own = await readFile(join(data, LOCAL_TOKEN_FILE), 'utf8').catch(() => undefined)
-  const token = own?.trim() ?? (await registryFor({ url }, terminal)).token
+  const token = own?.trim() ?? (await tokenIfAny({ url }, terminal))
   const pin = tls && (await pinOf(tls.certFile).catch(() => undefined))
   // A part on this machine is never asked through a proxy, whatever address it listens on.
   if (pin === undefined) return new Client({ url, token, send: fetch })

@@ -24,7 +24,7 @@ import { bodyBytes, Client } from '../client.js'
 import { usageError } from '../exit-code.js'
 import { startProgram } from '../platform/programs.js'
 import { packageRoot } from '../root.js'
-import { type ClientFlags, print, registryFor, type Terminal } from '../terminal.js'
+import { type ClientFlags, print, registryUrl, type Terminal } from '../terminal.js'
 import { compareVersions, programVersion } from '../version.js'
 import { ownPin } from './pin.js'
 
@@ -35,7 +35,7 @@ export async function update(flags: ClientFlags, terminal: Terminal): Promise<vo
   const [pin, own] = [ownPin(), programVersion()]
   if (!pin)
     throw usageError(`This client has not come from a primary, so it knows no key to check an update with. ${BY_LINE}`)
-  const { url } = await registryFor(flags, terminal)
+  const url = await registryUrl(flags, terminal)
   // A login that has ended must not prevent an update.
   const client = new Client({ url, token: undefined, signal: deadline(UPDATE_MS) })
   const release = verified(await client.call('GET /client'), pin, url)
