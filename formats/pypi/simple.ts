@@ -79,7 +79,8 @@ function jsonFile(file: ListedDistribution, base: string) {
   return {
     filename: file.file,
     url: `${base}/${encodePath(path)}`,
-    hashes: { ...hashes, ...file.unchecked },
+    // Pipenv locks every hash that it sees, and pip refuses MD5 there.
+    hashes: { ...hashes, ...(hashes.sha256 !== undefined && { md5: undefined }), ...file.unchecked },
     ...(requiresPython === undefined ? {} : { 'requires-python': requiresPython }),
     'core-metadata': core,
     'data-dist-info-metadata': core,

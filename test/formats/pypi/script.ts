@@ -200,7 +200,7 @@ export const pypiScript: Script = {
           const reply = await place.send(file?.url ?? '', { headers: { authorization: place.authorization } })
           const bytes = Buffer.from(await reply.arrayBuffer())
           assert.ok(bytes.equals(upload.bytes))
-          assert.equal(file?.hashes.sha256, sha256(bytes))
+          assert.deepEqual(file?.hashes, { sha256: sha256(bytes) })
           if (file?.['core-metadata'] === false) continue
           const metadata = await place.send(`${file?.url}.metadata`, {
             headers: { authorization: place.authorization },
