@@ -48,7 +48,8 @@ export async function chooseDestination(
   const primaries = machines.find(({ is_primary }) => is_primary)?.urls ?? []
   const vouched = session.isTrusted && !note
   const isSafe = (one: string) => !isForeignLoopback(named, one) && (flags.allowHttp || !isDowngrade(named, one))
-  const others = (await onlyReads(session)) ? addresses.filter(isSafe) : []
+  // In the order of their round trips, they would change the clients' files each time.
+  const others = (await onlyReads(session)) ? addresses.filter(isSafe).sort() : []
   return {
     ...choice,
     otherSites: [...new Set([session.registry, primaries[0] ?? session.registry, ...others])].filter(

@@ -60,6 +60,12 @@ export function edited(before: string | undefined, syntax: SyntaxName, wanted: r
   return { syntax, before, after: text, entries }
 }
 
+/** The text of an entry, if the file has it. Throws `invalid` if the file is malformed. */
+export function entryIn(text: string, syntax: SyntaxName, key: readonly string[]): string | undefined {
+  const span = SYNTAXES[syntax].find(text, key)
+  return span && text.slice(span.start, span.end)
+}
+
 /** `kept`: the entries that stay, because the user has given them other values since. */
 export function reverted(current: string | undefined, edit: FileEdit): { text: string | undefined; kept: string[] } {
   if (current === undefined) return { text: undefined, kept: [] }

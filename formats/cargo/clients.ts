@@ -69,7 +69,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         programs: ['cargo'],
         keepsOtherSources: true,
         publishes: 'as-it-reads',
-        sources: async (ask) => (await import('./sources.js')).cargoSources(ask),
+        sources: async (...given) => (await import('./sources.js')).cargoSources(...given),
       },
     },
     {

@@ -1,11 +1,18 @@
 /** Asks the go command for its sources. */
-import type { AskClient, ClientSource } from '../../protocol/format/client-setup.js'
+import { ABSENT, type AskClient, type ClientSource, SCRATCH } from '../../protocol/format/client-setup.js'
 
 export async function goSources(ask: AskClient): Promise<ClientSource[]> {
   const answer = await ask(['env', 'GOPROXY', 'GONOPROXY'], { variables: { GOTOOLCHAIN: 'local' } })
   const [proxies = '', exempt = ''] = answer.split('\n').map((line) => line.trim())
   return [
-    ...proxies.split(/[,|]/).map((address, i) => (i === 0 ? { address } : { address, scope: 'fallback' })),
+    ...proxies.split(/[,|]/).map((address, i) => ({ ...tried(address), ...(i > 0 && { scope: 'fallback' }) })),
     ...(exempt === '' || exempt === 'none' ? [] : [{ address: 'direct', scope: exempt }]),
   ]
+}
+
+function tried(address: string): ClientSource {
+  // In an empty folder, the dependencies of the project are not loaded. A node that is cut off cannot tell that a module is absent.
+  const args = ['-C', SCRATCH, 'list', '-m', `${ABSENT}.invalid/m@v0.0.0`]
+  const variables = { GOTOOLCHAIN: 'local', GOPROXY: address, GONOPROXY: 'none', GOFLAGS: '-mod=mod', GOWORK: 'off' }
+  return { address, trial: { args, variables, absent: address.startsWith('https:') ? /: (?:404|503) / : /: 404 / } }
 }

@@ -84,7 +84,7 @@ function maven(repository: ClientRepository, wanted: WantedArtifact): PackageCli
       programs: ['mvn'],
       ...trustNote(repository),
       publishes: 'separately',
-      sources: async (ask) => (await import('./sources.js')).mavenSources(ask),
+      sources: async (ask, machine) => (await import('./sources.js')).mavenSources(ask, machine),
     },
   }
 }

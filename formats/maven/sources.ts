@@ -1,34 +1,92 @@
-/** Asks Maven and Gradle for their sources. */
-import { type AskClient, type ClientSource, SCRATCH } from '../../protocol/format/client-setup.js'
+/** Asks Maven and Gradle for their sources. In a trial, they resolve an artifact that does not exist, in a project of their own. */
+import { join } from 'node:path'
+import {
+  ABSENT,
+  type AskClient,
+  basicAuthorization,
+  type ClientSource,
+  type ClientTrial,
+  SCRATCH,
+  type UserMachine,
+} from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 
-const LIST_REPOSITORIES = `def show = { all -> all.withType(MavenArtifactRepository).each { println "cairn-source $it.url" } }
+const ARTIFACT = `invalid.cairn:${ABSENT}:0`
+const LIST_REPOSITORIES = `def logIn = { try { it.credentials.with { password ? "$username:$password".bytes.encodeBase64() : 'none' } } catch (RuntimeException ignored) { 'other' } }
+def show = { all -> all.withType(MavenArtifactRepository).each { println "cairn-source $it.url \${logIn(it)}" } }
 settingsEvaluated { if (it.hasProperty('dependencyResolutionManagement')) show(it.dependencyResolutionManagement.repositories) }
 projectsEvaluated { it.rootProject.allprojects.each { show(it.repositories) } }
 `
+const GRADLE_TRIAL = `repositories { maven { repository ->
+  repository.url = new URI(System.getenv('CAIRN_TRIAL_URL'))
+  if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = true
+  def logIn = new String((System.getenv('CAIRN_TRIAL_LOGIN') ?: '').decodeBase64()).split(':', 2)
+  if (logIn.size() == 2) repository.credentials { username = logIn[0]; password = logIn[1] }
+} }
+configurations.detachedConfiguration(dependencies.create('${ARTIFACT}')).resolve()
+`
+const GRADLE = ['--no-daemon', '--quiet', '--project-cache-dir', `${SCRATCH}/cache`]
 
 /** Maven's help plugin would have to be downloaded. Offline, Maven names the repository in which it would look for a missing plugin. */
-export async function mavenSources(ask: AskClient): Promise<ClientSource[]> {
-  const output = await ask(['--offline', '--batch-mode', '--non-recursive', 'invalid.cairn:absent:0:goal'], {
-    mayFail: true,
+export async function mavenSources(ask: AskClient, machine: UserMachine): Promise<ClientSource[]> {
+  const goal = ['--batch-mode', '--non-recursive', `${ARTIFACT}:goal`]
+  const output = await ask(['--offline', ...goal], { mayFail: true })
+  const named = [...output.matchAll(/Cannot access ([^\s(]+) \(([^\s()]+)\) in offline mode/g)]
+  return named.map(([, id = '', address = '']) => {
+    // The same goal asks all repositories, of which some may lie outside the fleet.
+    const isAlone = named.every((other) => other[2] === address)
+    const args = ['--update-snapshots', `-Dmaven.repo.local=${SCRATCH}`, ...goal]
+    return {
+      address,
+      authorization: serverLogIn(id, machine),
+      trial: isAlone ? { args, absent: absentAt(address, 'Could not find artifact') } : undefined,
+    }
   })
-  const named = output.matchAll(/Cannot access [^\s(]+ \(([^\s()]+)\) in offline mode/g)
-  return [...named].map(([, address = '']) => ({ address }))
+}
+
+/** Returns undefined if the password is encrypted, or may stand in another file. */
+function serverLogIn(id: string, { home, environment, read }: UserMachine): string | undefined {
+  const parts = read(join(home, '.m2', 'settings.xml')).split('<!--')
+  const text = parts.map((part, i) => (i === 0 ? part : part.slice(part.indexOf('-->') + 1))).join('')
+  const field = (server: string, name: string): string | undefined =>
+    server
+      .split(`<${name}>`)[1]
+      ?.split('<')[0]
+      ?.trim()
+      .replace(/\$\{env\.(\w+)\}/g, (_, variable: string) => environment[variable] ?? '')
+  const servers = text
+    .split('<server>')
+    .slice(1)
+    .map((rest) => rest.split('</server>')[0] ?? '')
+  const server = servers.find((one) => field(one, 'id') === id) ?? ''
+  const password = field(server, 'password')
+  return password && !/[{&]/.test(password) ? basicAuthorization(field(server, 'username') ?? '', password) : undefined
 }
 
 export async function gradleSources(ask: AskClient): Promise<ClientSource[]> {
-  const args = [
-    '--offline',
-    '--no-daemon',
-    '--quiet',
-    '--project-cache-dir',
-    `${SCRATCH}/cache`,
-    '--init-script',
-    `${SCRATCH}/list.gradle`,
-    'help',
-  ]
+  const args = ['--offline', ...GRADLE, '--init-script', `${SCRATCH}/list.gradle`, 'help']
   const output = await ask(args, { files: { 'list.gradle': LIST_REPOSITORIES } })
-  const found = [...output.matchAll(/^cairn-source (http\S+)/gm)].map(([, address = '']) => ({ address }))
+  const found = [...output.matchAll(/^cairn-source (http\S+) (\S+)/gm)].map(
+    ([, address = '', logIn = '']): ClientSource => {
+      if (logIn === 'other') return { address }
+      const pair = logIn === 'none' ? '' : logIn
+      return { address, authorization: pair ? `Basic ${pair}` : null, trial: gradleTrial(address, pair) }
+    },
+  )
   if (found.length === 0) throw new RegistryError('missing', 'No build in this folder declares a repository')
   return found
+}
+
+function gradleTrial(address: string, logIn: string): ClientTrial {
+  return {
+    args: [...GRADLE, '--project-dir', SCRATCH, 'help'],
+    files: { 'settings.gradle': '', 'build.gradle': GRADLE_TRIAL },
+    variables: { CAIRN_TRIAL_URL: address, CAIRN_TRIAL_LOGIN: logIn },
+    absent: absentAt(address, 'Could not find invalid'),
+  }
+}
+
+/** A node that is cut off cannot tell that an artifact is absent. Without https, its 503 might be a proxy's. */
+function absentAt(address: string, words: string): RegExp {
+  return new RegExp(address.startsWith('https:') ? `${words}|status(?: code)?:? 503` : words)
 }

@@ -12,9 +12,8 @@ import {
   type PackageClient,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
 import { command } from '../../protocol/runtime/shell-command.js'
-import { keyAt, oldYarnTravelSettings, yarnTravelSettings } from './travel.js'
+import { keyAt, npmTravelSettings, oldYarnTravelSettings, yarnTravelSettings } from './travel.js'
 
 const NPMRC: ClientFile = { syntax: 'ini', places: [movedNpmrc, '~/.npmrc'] }
 /** On Windows, npm alone prefers the variable HOME to the user's profile. */
@@ -43,6 +42,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   const npm: ValueSetting[] = [
     registry,
     ...logIn,
+    ...npmTravelSettings(NPMRC, repository),
     { variable: 'npm_config_replace_registry_host', value: 'always' },
     ...trust(NPMRC, 'cafile'),
   ]
@@ -80,12 +80,11 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     // biome-ignore lint/suspicious/noTemplateCurlyInString: The client fills it in.
     ciToken: '${CAIRN_TOKEN}',
   })
-  const sources: ConnectSupport['sources'] = async (ask) => (await import('./sources.js')).npmSources(ask)
   const connect = (program: string): ConnectSupport => ({
     programs: [program],
     publishes: 'as-it-reads',
     ...(detour && { note: `Publish with --registry=${detour.base}/, or name that registry in publishConfig.` }),
-    sources,
+    sources: async (...given) => (await import('./sources.js')).npmSources(program, ...given),
   })
   return [
     {
@@ -129,7 +128,10 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         ...only('connect', ...yarn),
       ],
       ...adding('yarn'),
-      connect: { ...connect('yarn'), sources: async (ask) => (await import('./sources.js')).yarnSources(ask) },
+      connect: {
+        ...connect('yarn'),
+        sources: async (...given) => (await import('./yarn-sources.js')).yarnSources(...given),
+      },
     },
     {
       name: 'Bun',
@@ -137,7 +139,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       ...adding('bun'),
       connect: {
         ...connect('bun'),
-        sources: () => Promise.reject(new RegistryError('unsupported', 'Bun has no command that shows its registry')),
+        sources: async (...given) => (await import('./bun-sources.js')).bunSources(...given),
       },
     },
   ]

@@ -1,9 +1,17 @@
-/** Asks npm, pnpm and Yarn for their sources. */
+/** Asks npm and pnpm for their sources. The other clients of the format share some of these steps. */
+import { join } from 'node:path'
 import { z } from 'zod'
-import type { AskClient, ClientSource } from '../../protocol/format/client-setup.js'
+import {
+  type AskClient,
+  authorizationIn,
+  type CheckedProject,
+  type ClientSource,
+  type UserMachine,
+} from '../../protocol/format/client-setup.js'
+import { authorizationBelow, projectFolders, readNpmSettings } from './npmrc.js'
 
 /** Corepack would download a missing client, and write its version into the project. */
-const QUIET = {
+export const QUIET = {
   variables: {
     COREPACK_ENABLE_NETWORK: '0',
     COREPACK_ENABLE_AUTO_PIN: '0',
@@ -12,18 +20,47 @@ const QUIET = {
     YARN_ENABLE_TELEMETRY: '0',
   },
 }
-const settingsSchema = z.record(z.string(), z.unknown())
-const scopesSchema = z.record(z.string(), z.object({ npmRegistryServer: z.string() }))
+export const settingsSchema = z.record(z.string(), z.unknown())
+const LOCK_FILES = { npm: /^(?:package-lock|npm-shrinkwrap)\.json$/, pnpm: /^pnpm-lock\.yaml$/ }
 
-export async function npmSources(ask: AskClient): Promise<ClientSource[]> {
+export async function npmSources(
+  program: string,
+  ask: AskClient,
+  machine: UserMachine,
+  project: CheckedProject,
+): Promise<ClientSource[]> {
   const settings = settingsSchema.parse(JSON.parse(await ask(['config', 'list', '--json'], QUIET)))
   // The JSON omits URLs with credentials, and the plain list names their keys.
   for (const [name] of (await ask(['config', 'list'], QUIET)).matchAll(/^(?:@[^\s:]+:)?registry(?= =)/gm))
     settings[name] ??= 'an address that npm hides'
-  return registriesIn(settings)
+  const { userconfig = join(machine.home, '.npmrc'), globalconfig = [], 'replace-registry-host': replaced } = settings
+  const ofProject = projectFolders(project.folder, machine).map((folder) => join(folder, '.npmrc'))
+  const credentials = readNpmSettings([ofProject, userconfig, globalconfig].flat().map(String), machine)
+  const registries = registriesIn(settings)
+  const ofRegistry = (address: string): string | undefined => {
+    const main = registries[0]?.address ?? ''
+    // npm falls back to the credentials of its registry on the same host.
+    return program === 'npm' && hostOf(main) === hostOf(address) ? authorizationBelow(credentials, main) : undefined
+  }
+  const locked = lockedSources(program === 'npm' ? LOCK_FILES.npm : LOCK_FILES.pnpm, project).filter(
+    ({ address }) => program !== 'npm' || (replaced !== 'always' && replaced !== hostOf(address).replace(/:\d+$/, '')),
+  )
+  return [...registries, ...locked].map((source) => {
+    const { address } = source
+    const own = authorizationIn(address) ?? authorizationBelow(credentials, address)
+    // A registry given here replaces the one that npm would fall back to.
+    const registry = own === undefined && ofRegistry(address) ? registries[0]?.address : address
+    const args = [
+      'ping',
+      `--registry=${withoutLogIn(registry ?? address)}`,
+      '--fetch-retries=0',
+      '--fetch-timeout=20000',
+    ]
+    return { ...source, authorization: own ?? ofRegistry(address) ?? null, trial: { args, ...QUIET } }
+  })
 }
 
-function registriesIn(settings: Record<string, unknown>): ClientSource[] {
+export function registriesIn(settings: Record<string, unknown>): ClientSource[] {
   // pnpm has a built-in registry for the scope @jsr.
   const scoped = Object.keys(settings).filter((name) => name.endsWith(':registry') && name !== '@jsr:registry')
   return [
@@ -32,19 +69,17 @@ function registriesIn(settings: Record<string, unknown>): ClientSource[] {
   ]
 }
 
-export async function yarnSources(ask: AskClient): Promise<ClientSource[]> {
-  if ((await ask(['--version'], QUIET)).startsWith('1.')) {
-    const lines = (await ask(['config', 'list', '--json'], QUIET)).trim().split('\n')
-    const [own, ofNpm] = lines.map((line) => settingsSchema.safeParse(JSON.parse(line).data).data).filter(Boolean)
-    // When it installs, Yarn 1 prefers the registry of npm's settings to the one that `yarn config get` shows.
-    return registriesIn({ ...own, ...ofNpm })
-  }
-  // Yarn prints the word undefined for an empty map.
-  const get = async (name: string): Promise<unknown> =>
-    JSON.parse((await ask(['config', 'get', name, '--json'], QUIET)).replace(/^undefined/, '{}'))
-  const scopes = Object.entries(scopesSchema.parse(await get('npmScopes'))).map(([name, { npmRegistryServer }]) => [
-    `@${name}:registry`,
-    npmRegistryServer,
-  ])
-  return registriesIn({ registry: await get('npmRegistryServer'), ...Object.fromEntries(scopes) })
+export function lockedSources(name: RegExp, project: CheckedProject): ClientSource[] {
+  return project
+    .files(name)
+    .flatMap(({ file, text }) => project.addressesIn(text).map((address) => ({ address, file })))
+}
+
+export function hostOf(address: string): string {
+  return URL.canParse(address) ? new URL(address).host : ''
+}
+
+/** Other users of the machine can see the arguments of a program. */
+function withoutLogIn(address: string): string {
+  return address.replace(/\/\/[^/]*@/, '//')
 }

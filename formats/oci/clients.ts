@@ -85,7 +85,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         publishes: 'as-it-reads',
         note,
         refusal: (machine) => (sendsToken ? helperRefusal(host, machine) : note),
-        sources: async (ask) => (await import('./sources.js')).dockerSources(ask),
+        sources: async (...given) => (await import('./sources.js')).dockerSources(...given),
       },
     },
     {
@@ -107,7 +107,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         publishes: 'as-it-reads',
         keepsOtherSources: true,
         ...(!isLinux && { note: inMachine, refusal: () => (sendsToken ? undefined : inMachine) }),
-        sources: async (ask) => (await import('./sources.js')).podmanSources(ask),
+        sources: async (...given) => (await import('./sources.js')).podmanSources(...given),
       },
     },
     { ...engine('buildah', unverified), settings: [logIn('buildah', unverified)] },

@@ -6,7 +6,6 @@ import {
   type ClientRepository,
   type ClientSetting,
   destinationsOf,
-  labelOf,
   only,
   type PackageClient,
   type PublishDestination,
@@ -14,19 +13,14 @@ import {
 } from '../../protocol/format/package-client.js'
 import { pathOf } from '../../protocol/format/settings-place.js'
 import { command } from '../../protocol/runtime/shell-command.js'
+import { USER, UV_TOML, uvPublishSettings, uvTravelSettings } from './uv-settings.js'
 
-/** PyPI's clients send this name with a token. */
-const USER = '__token__'
 const IN_LIBRARY = 'Library/Application Support/pip'
 const PIP_CONF: ClientFile = {
   syntax: 'python-ini',
   places: [{ path: '$PIP_CONFIG_FILE', ifExists: true }, ownPipConf],
 }
 const PYPIRC: ClientFile = { syntax: 'python-ini', places: ['~/.pypirc'] }
-const UV_TOML: ClientFile = {
-  syntax: 'toml',
-  places: ['$UV_CONFIG_FILE', { os: 'win32', path: '$APPDATA/uv/uv.toml' }, '$XDG_CONFIG_HOME/uv/uv.toml'],
-}
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
   const {
@@ -80,7 +74,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         programs: ['pip', 'pip3'],
         publishes: 'separately',
         ...(first && { note: `Publish with \`twine upload --repository ${first.key} dist/*\`.` }),
-        sources: async (ask) => (await import('./sources.js')).pipSources(ask),
+        sources: async (...given) => (await import('./sources.js')).pipSources(...given),
       },
     },
     {
@@ -99,7 +93,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       connect: {
         programs: ['uv'],
         publishes: 'separately',
-        sources: async (ask) => (await import('./sources.js')).uvSources(ask),
+        sources: async (...given) => (await import('./sources.js')).uvSources(...given),
       },
     },
     {
@@ -146,36 +140,6 @@ function twineSettings(destinations: readonly PublishDestination[]): ValueSettin
       })),
     ),
   ]
-}
-
-/** `uv publish` goes to the first repository, and `--index KEY` chooses another. The token stands in the URL, so it goes nowhere else. */
-function uvPublishSettings(
-  destinations: readonly PublishDestination[],
-  { authorized }: ClientRepository,
-): ValueSetting[] {
-  return destinations.flatMap(({ key, base, token }, i) => {
-    const url = `${base}/legacy/`.replace('://', `://${USER}:${token}@`)
-    return [
-      ...(i === 0 ? [{ file: UV_TOML, key: 'publish-url', value: url }] : []),
-      ...explicitIndex(key, { url: authorized(`${base}/simple/`, USER), 'publish-url': url }),
-    ]
-  })
-}
-
-/** uv accepts a lock file that names any of its indexes, and sends an index's credentials with downloads from the same server. */
-function uvTravelSettings({ key, otherSites, authorized }: ClientRepository): ValueSetting[] {
-  return otherSites.flatMap((site) =>
-    explicitIndex(labelOf(site), { url: authorized(`${site}/repository/${key}/simple/`, USER) }),
-  )
-}
-
-/** uv searches such an index only for packages that name it. */
-function explicitIndex(name: string, fields: Record<string, string>): ValueSetting[] {
-  return Object.entries({ explicit: true, ...fields }).map(([field, value]) => ({
-    file: UV_TOML,
-    key: [`index name="${name}"`, field],
-    value,
-  }))
 }
 
 /** A new file would hide the settings of the old one. On macOS, pip ignores XDG_CONFIG_HOME, and uses the system's folder if that exists. */

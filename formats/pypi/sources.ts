@@ -1,11 +1,56 @@
-/** Asks pip and uv for their sources. */
-import type { AskClient, ClientSource } from '../../protocol/format/client-setup.js'
+/** Asks pip and uv for their sources. In a trial, they ask for a path that no route has, so no upstream is asked. */
+import { join } from 'node:path'
+import {
+  ABSENT,
+  type AskClient,
+  authorizationIn,
+  type CheckedProject,
+  type ClientSource,
+  SCRATCH,
+  type UserMachine,
+} from '../../protocol/format/client-setup.js'
+import { pathOf } from '../../protocol/format/settings-place.js'
+import { UV_TOML } from './uv-settings.js'
+
+interface UvIndex {
+  address: string
+  name: string | undefined
+  isDefault: boolean
+  /** `cairn connect` has added it for lock files or for publishing, and uv does not search it. */
+  isSpare: boolean
+}
 
 const DEFAULT_INDEX = 'its default index'
 const EXTRA = 'extra index'
+const REQUIREMENTS = /^(?:[\w.-]{0,40}requirements[\w.-]{0,40}|constraints)\.txt$/
+const TRIAL_FILE = `${SCRATCH}/trial.txt`
 
-export async function pipSources(ask: AskClient): Promise<ClientSource[]> {
-  const lines = (await ask(['config', 'list'])).split('\n')
+export async function pipSources(ask: AskClient, _: UserMachine, project: CheckedProject): Promise<ClientSource[]> {
+  const configured = await pipIndexes(ask)
+  const locked = project.files(REQUIREMENTS).flatMap(({ file, text }) => {
+    // pip forgets the credentials of its own index when a file names one.
+    const indexes = /^(?:-i|--index-url)\b/m.test(text) ? [] : configured
+    const remedy = `pip has no token for an address in a file; remove it from ${file}`
+    return project.addressesIn(text).map((address) => ({ address: loggedIn(address, indexes), file, remedy }))
+  })
+  const args = [
+    'download',
+    '--requirement',
+    TRIAL_FILE,
+    '--retries=0',
+    '--timeout=20',
+    '--no-input',
+    '--disable-pip-version-check',
+  ]
+  const variables = { PIP_REQUIRE_VIRTUALENV: '0' }
+  return [...configured, ...locked].map((source) => {
+    const files = { 'trial.txt': `--index-url ${source.address}\n--requirement ${absentPath(source.address)}` }
+    return { ...source, trial: { args, files, variables, absent: /404 Client Error/ } }
+  })
+}
+
+async function pipIndexes(ask: AskClient): Promise<ClientSource[]> {
+  const lines = (await ask(['config', 'list'])).split(/\r?\n/)
   const setting = (name: string): string | undefined =>
     [':env:', 'install', 'global']
       .map((place) => `${place}.${name}='`)
@@ -25,21 +70,86 @@ export async function pipSources(ask: AskClient): Promise<ClientSource[]> {
 }
 
 /** uv shows its settings only as a dump of its structures, with the indexes in the order of their priority. */
-export async function uvSources(ask: AskClient): Promise<ClientSource[]> {
+export async function uvSources(
+  ask: AskClient,
+  machine: UserMachine,
+  project: CheckedProject,
+): Promise<ClientSource[]> {
   const dump = (await ask(['pip', 'install', '--offline', '--show-settings', 'any'])).replace(/\s/g, '')
   const [, locations] = dump.split('IndexLocations{indexes:[')
   if (locations === undefined) return []
   if (locations.includes('no_index:true')) return [{ address: 'no index' }]
-  const indexes = (locations.split('flat_index:')[0] ?? '')
-    .split('Index{')
-    .slice(1)
-    .map((index) => ({
-      address: index.split('given:Some("')[1]?.split('"')[0] ?? '',
-      isDefault: index.includes('default:true'),
-    }))
+  const indexes = (locations.split('flat_index:')[0] ?? '').split('Index{').slice(1).map(uvIndexOf)
   if (indexes.some(({ address }) => address === '')) return []
+  const { environment, read } = machine
+  const settings = [
+    ...Object.entries(environment).flatMap(([name, value = '']) => (name.startsWith('UV_') ? value : [])),
+    ...[join(project.folder, 'uv.toml'), join(project.folder, 'pyproject.toml'), pathOf(UV_TOML, machine)].map(read),
+  ].join('\n')
+  for (const index of indexes) {
+    index.address = unmasked(index.address, settings)
+    const variable = `UV_INDEX_${index.name?.toUpperCase().replace(/\W/g, '_')}`
+    const logIn = ['USERNAME', 'PASSWORD'].map((part) => encodeURIComponent(environment[`${variable}_${part}`] ?? ''))
+    if (logIn[1]) index.address = withLogIn(index.address, `${logIn.join(':')}@`)
+  }
+  const locked = project
+    .files(new RegExp(`^uv\\.lock$|^pylock.*\\.toml$|${REQUIREMENTS.source}`))
+    .flatMap(({ file, text }) =>
+      project.addressesIn(text).map((address): ClientSource => {
+        const isIndex = indexes.some((index) => withLogIn(index.address, '').startsWith(`${address}/`))
+        const isRefused = file === 'uv.lock' && !isIndex && text.includes(`registry = "${address}/`)
+        const problem =
+          'It is none of its indexes, so `uv sync --locked` refuses the file; run `cairn connect`, or `uv lock`'
+        return { address, file, ...(isRefused && { problem }) }
+      }),
+    )
+  const searched = indexes.filter(({ isDefault, isSpare }) => !isDefault && !isSpare)
+  const args = ['pip', 'compile', '--no-cache', '--no-python-downloads', '--no-index', TRIAL_FILE]
   return [
     { address: indexes.find(({ isDefault }) => isDefault)?.address ?? DEFAULT_INDEX },
-    ...indexes.filter(({ isDefault }) => !isDefault).map(({ address }) => ({ address, scope: EXTRA })),
-  ]
+    ...searched.map(({ address }) => ({ address, scope: EXTRA })),
+    ...locked,
+  ].map((source) => {
+    const address = loggedIn(source.address, indexes)
+    const files = { 'trial.txt': `absent @ ${absentPath(address)}/-/-/absent-0-py3-none-any.whl` }
+    return { ...source, address, trial: { args, files, variables: { UV_HTTP_RETRIES: '0' }, absent: /\(404 / } }
+  })
+}
+
+function uvIndexOf(dump: string): UvIndex {
+  const name = /IndexName\("([^"]+)"/.exec(dump)?.[1]
+  return {
+    address: dump.split('given:Some("')[1]?.split('"')[0] ?? '',
+    name,
+    isDefault: dump.includes('default:true'),
+    isSpare:
+      dump.includes('explicit:true') && (name?.startsWith('cairn-') === true || dump.includes('publish_url:Some')),
+  }
+}
+
+/** uv hides the passwords of URLs, so they are looked up in its settings. One that is not found there is left out. */
+function unmasked(address: string, settings: string): string {
+  if (!address.includes('****@')) return address
+  const bare = withLogIn(address, '')
+  const lines = settings.split('\n').filter((line) => !/^\s*#/.test(line))
+  const urls = lines.join(' ').match(/https?:\/\/[^\s"']+/g) ?? []
+  return urls.find((url) => url !== bare && withLogIn(url, '') === bare) ?? bare
+}
+
+/** Both clients send the credentials of an index to all URLs of its server. */
+function loggedIn(address: string, indexes: readonly { address: string }[]): string {
+  if (!URL.canParse(address) || authorizationIn(address)) return address
+  const { origin } = new URL(address)
+  const index = indexes.find((one) => authorizationIn(one.address) && new URL(one.address).origin === origin)
+  if (!index) return address
+  const { username, password } = new URL(index.address)
+  return withLogIn(address, `${username}:${password}@`)
+}
+
+function withLogIn(address: string, logIn: string): string {
+  return address.replace(/\/\/(?:[^/]*@)?/, () => `//${logIn}`)
+}
+
+function absentPath(address: string): string {
+  return `${address.replace(/(?:\/simple)?\/?$/, '')}/-/${ABSENT}`
 }

@@ -3,6 +3,7 @@
  * which address it uses. The entries are derived from the client's description (package-client.ts). The command edits the files and runs
  * the programs.
  */
+import { unescape as percentDecoded } from 'node:querystring'
 import type { MirroredSite } from './client-guide.js'
 
 export interface ClientSetup {
@@ -21,7 +22,7 @@ export interface ClientSetup {
   /** Throws a `RegistryError` that says why the client cannot be set up. */
   files(target: SetupTarget, machine: UserMachine): SettingsFile[]
   /** The sources that the client uses in the working directory. Throws a `RegistryError` that says why this is unknown. */
-  sources(ask: AskClient, machine: UserMachine): Promise<ClientSource[]>
+  sources(ask: AskClient, machine: UserMachine, project: CheckedProject): Promise<ClientSource[]>
 }
 
 /** None of these texts has characters that need escaping. URLs have no trailing slash. */
@@ -101,6 +102,46 @@ export interface ClientSource {
   address: string
   /** The packages that come from there, unless it is the main source. */
   scope?: string
+  /** The project's file that names the address. Unlike a setting, it may name any node of the fleet. */
+  file?: string
+  /** The header that the client sends there. null: it sends none. Default: the credentials in `address`, or else it is not known. */
+  authorization?: string | null | undefined
+  /** A sentence that says why the client would fail, if its settings show that already. */
+  problem?: string | undefined
+  /** What to tell the user if the client has no credentials there, and connecting again would not help. */
+  remedy?: string
+  trial?: ClientTrial | undefined
+}
+
+/** A command with which the client makes one request to a source, and to no other server. It is run only for addresses of the fleet. */
+export interface ClientTrial extends Omit<ClientQuestion, 'mayFail'> {
+  args: string[]
+  /** The command asks for something that does not exist, and the client reports the registry's answer like this. Default: it succeeds. */
+  absent?: RegExp
+}
+
+/** A name for trials, which no package should have. */
+export const ABSENT = 'cairn-connect-check'
+
+/** The folder in which the check runs. */
+export interface CheckedProject {
+  folder: string
+  /** The URL of the node to which the machine is connected. */
+  site: string | undefined
+  /** The folder's files whose names match, without their lines of comments. */
+  files(name: RegExp): { file: string; text: string }[]
+  /** The distinct URLs of repositories that a text names. */
+  addressesIn(text: string): string[]
+}
+
+export function basicAuthorization(user: string, password: string): string {
+  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+}
+
+/** The header for the credentials in a URL, if it has any. */
+export function authorizationIn(address: string): string | undefined {
+  const { username, password } = URL.canParse(address) ? new URL(address) : { username: '', password: '' }
+  return username || password ? basicAuthorization(percentDecoded(username), percentDecoded(password)) : undefined
 }
 
 /** Runs the client with the user's environment, and returns its standard output. Questions must not make the client use the network. */

@@ -29,7 +29,6 @@ interface ConnectedClient {
   install?: string
   /** Files of the project, or variables, that lead the client elsewhere. */
   override?: { files?: Record<string, string>; variables?: Record<string, string> }
-  isUnknown?: true
 }
 
 const OTHER = 'https://other.invalid/'
@@ -44,7 +43,7 @@ const CLIENTS: ConnectedClient[] = [
   { name: 'pnpm', client: installed('pnpm', 'pnpm/bin/pnpm.cjs'), ...NPM, override: NPMRC },
   { name: 'yarn', client: installed('Yarn 1', 'yarn/bin/yarn.js'), ...NPM, override: NPMRC },
   { name: 'yarn', client: installed('Yarn 4', '@yarnpkg/cli-dist/bin/yarn.js'), ...NPM },
-  { name: 'bun', client: installed('Bun', '@oven/bun-linux-x64/bin/bun'), ...NPM, isUnknown: true },
+  { name: 'bun', client: installed('Bun', '@oven/bun-linux-x64/bin/bun'), ...NPM },
   {
     name: 'pip',
     client: ofPython('pip'),
@@ -84,7 +83,6 @@ const CLIENTS: ConnectedClient[] = [
 
 describe('clients after cairn connect', () => {
   let fleet: TestFleet
-  let token: string
   let closedPort: number
 
   before(async () => {
@@ -114,17 +112,21 @@ describe('clients after cairn connect', () => {
     await send('go-local/hello.test/m/@v/v1.0.0.zip', moduleZip({ module: 'hello.test/m', version: 'v1.0.0' }))
     await send('cargo-local/api/v1/crates/new', publishBody({ name: 'hello', vers: '1.0.0' }))
     await send('maven-local/test/hello/1/hello-1.pom', pom(ARTIFACT))
-    token = (
-      (await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })) as { value: string }
-    ).value
     await fleet.settled()
   })
   after(() => fleet.close())
 
-  for (const { name, client, project, install, override, isUnknown } of CLIENTS)
+  async function newToken(): Promise<{ id: string; value: string }> {
+    const made = await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })
+    await fleet.settled()
+    return made as { id: string; value: string }
+  }
+
+  for (const { name, client, project, install, override } of CLIENTS)
     it(`${client.name} uses the node, and the check reports what it says`, missing(client), async () => {
       const home = await newHome(fleet.dir)
       const cwd = await newHome(fleet.dir)
+      const { id, value: token } = await newToken()
       await writeFiles(cwd, project ?? {})
       await writeFiles(home, { [`bin/${name}`]: `#!/bin/sh\nexec '${client.command?.join("' '")}' "$@"\n` })
       await chmod(join(home, 'bin', name), 0o755)
@@ -149,10 +151,16 @@ describe('clients after cairn connect', () => {
       const connected = await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', name])
       assert.equal(connected.code, 0, connected.output)
       const checked = await cairn(['--check'])
-      assert.match(checked.output, isUnknown ? /unknown/ : /node-1 .* ok/)
-      assert.equal(checked.code, isUnknown ? 9 : 0, checked.output)
+      assert.match(checked.output, /node-1 .* ok/)
+      assert.equal(checked.code, 0, checked.output)
       assert.ok(!(connected.output + checked.output).includes(token))
       if (install) await succeeds(client, install.split(' '), { cwd, home, variables })
+      await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
+      await fleet.settled()
+      // The command's own token is valid, and must not count.
+      const revoked = await cairn(['--check'], { CAIRN_TOKEN: (await newToken()).value })
+      // go gets no token without https.
+      if (name !== 'go') assert.deepEqual([revoked.code, / ok\b/.test(revoked.output)], [8, false], revoked.output)
       if (!override) return
       await writeFiles(cwd, override.files ?? {})
       const { code, output } = await cairn(['--check'], override.variables)
@@ -164,7 +172,7 @@ describe('clients after cairn connect', () => {
   it("skopeo is logged in at the node with Podman's files", missing(skopeo), async () => {
     const home = await newHome(fleet.dir)
     await connectAt(home, ['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'skopeo'], {
-      environment: { CAIRN_TOKEN: token },
+      environment: { CAIRN_TOKEN: (await newToken()).value },
     })
     const options = { cwd: home, home, variables: { XDG_RUNTIME_DIR: join(home, 'tmp') } }
     assert.equal(

@@ -118,7 +118,15 @@ function tool(
       programs: [name],
       note: shellFilesOf(platform).note,
       refusal: (machine) => (machine.platform === 'win32' && NOT_ON_WINDOWS[name]) || profileRefusal(machine),
-      sources: async (_, { environment }) => addressesIn(environment[address]),
+      sources: async (_, { environment }) => {
+        // Each tool wraps the token in its own way.
+        const token = /cairn_[\w-]+/.exec(
+          Object.keys(credentials)
+            .map((one) => environment[one])
+            .join(' '),
+        )?.[0]
+        return addressesIn(environment[address]).map((one) => ({ ...one, authorization: token && `Bearer ${token}` }))
+      },
     },
   })
 }

@@ -65,7 +65,8 @@ describe('cairn connect', () => {
         assert.ok(!output.includes(token) && !output.includes('earlier'))
         assert.equal((await stat(join(home, 'kept'))).mode & 0o777, 0o600)
         const base = `${url}/repository/npm-all/`
-        assert.equal(await npmrc(home), `${start}registry=${base}\r\n${base.slice(5)}:_authToken=${token}`)
+        const ofThisNode = (await npmrc(home)).replace(/\r\n.*:_auth=.*/g, '')
+        assert.equal(ofThisNode, `${start}registry=${base}\r\n${base.slice(5)}:_authToken=${token}`)
       }
       assert.match((await connect(home, ['--node', 'node-2'])).output, /Already connected/)
       assert.equal((await connectAt(home, ['--undo'])).code, 0)
@@ -140,7 +141,7 @@ describe('cairn connect', () => {
     const { code, output } = await connect(home, ['--repository', 'closed', '--node', 'primary'], { environment })
     assert.match(output, /lacks the scope read for closed/)
     await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
-    assert.deepEqual([code, (await connectAt(home, ['--check'], { environment })).code], [1, 9])
+    assert.deepEqual([code, (await connectAt(home, ['--check'], { environment })).code], [1, 8])
   })
 
   it('anonymous people learn of no other machine', async () => {

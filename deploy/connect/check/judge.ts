@@ -1,0 +1,113 @@
+/** Decides whether a client can use a source: by the node's health, by the client's own credential, and by a request of the client itself. */
+import { type AskClient, authorizationIn, type ClientSource } from '../../../protocol/format/client-setup.js'
+import { Client } from '../../client.js'
+import { type ProbeResult, probe } from '../probe.js'
+import { type OfferedRepository, offeredRepositories } from '../repositories.js'
+import { accessProblem, type ClientAccess } from './access.js'
+import { trialVerdict } from './trial.js'
+
+export interface SourceVerdict {
+  state: 'ok' | 'elsewhere' | 'unusable' | 'unknown'
+  node?: string
+  detail?: string
+}
+
+export interface KnownFleet {
+  id?: string
+  sites: readonly string[]
+  /** The address that the clients were given. */
+  connected?: string
+  /** A token that was written for that address. */
+  token?: string | undefined
+  /** A sentence that says why the fleet may have further addresses. */
+  whyIncomplete?: string
+}
+
+/** The fleet's address below which a URL lies. */
+export function siteOf(address: string, { sites }: KnownFleet): string | undefined {
+  if (!URL.canParse(address)) return undefined
+  const { origin, pathname } = new URL(address)
+  return sites.find((url) => `${origin}${pathname}/`.startsWith(`${url}/`))
+}
+
+export class SourceJudge {
+  readonly fleet: KnownFleet
+  readonly #probes = new Map<string, Promise<ProbeResult>>()
+  #known: Promise<OfferedRepository[]> | undefined
+
+  constructor(fleet: KnownFleet) {
+    this.fleet = fleet
+  }
+
+  async verdictOn(source: ClientSource, format: string, ask: AskClient): Promise<SourceVerdict> {
+    if (source.problem !== undefined) return { state: 'unusable', detail: source.problem }
+    const site = siteOf(source.address, this.fleet)
+    if (site === undefined) return this.#outside(source)
+    const ofNode = await this.verdictOnNode(site)
+    if (ofNode.state !== 'ok') return ofNode
+    const { detail: _, ...node } = ofNode
+    if (source.file === undefined && site !== (this.fleet.connected ?? site)) return { ...node, state: 'elsewhere' }
+    return {
+      ...ofNode,
+      ...(await failureAt({ site, format, known: await this.#knownRepositories(site) }, source, ask)),
+    }
+  }
+
+  /** No credential goes to an address before this has found it ok. */
+  async verdictOnNode(site: string): Promise<SourceVerdict> {
+    const probing = this.#probes.get(site) ?? probe(site)
+    this.#probes.set(site, probing)
+    const { health, problem } = await probing
+    if (health && health.fleet !== this.fleet.id) return { state: 'unusable', detail: 'Another registry answers there' }
+    const node = health && { node: health.node ?? 'primary' }
+    if (problem !== undefined) return { ...node, state: 'unusable', detail: problem }
+    return {
+      ...node,
+      state: 'ok',
+      ...(health?.primary === 'unreachable' && { detail: 'It is cut off from the primary' }),
+    }
+  }
+
+  /** The repositories as the token of `cairn connect` sees them, if it is still valid. */
+  async #knownRepositories(site: string): Promise<OfferedRepository[]> {
+    const { connected, token } = this.fleet
+    if (site !== connected || token === undefined) return []
+    this.#known ??= offeredRepositories(new Client({ url: site, token }), []).catch(() => [])
+    return this.#known
+  }
+
+  #outside({ address, file }: ClientSource): SourceVerdict {
+    const { whyIncomplete } = this.fleet
+    if (whyIncomplete !== undefined && URL.canParse(address))
+      return { state: 'unknown', detail: `The addresses of the fleet are not known. ${whyIncomplete}` }
+    return { state: 'elsewhere', ...(file && { detail: 'If that is a new node, run `cairn connect` again' }) }
+  }
+}
+
+async function failureAt(
+  { site, format, known }: Pick<ClientAccess, 'site' | 'format' | 'known'>,
+  source: ClientSource,
+  ask: AskClient,
+): Promise<SourceVerdict | undefined> {
+  const { address, trial, remedy, authorization = authorizationIn(address) } = source
+  const [first, second] = `${new URL(address).origin}${new URL(address).pathname}`.slice(site.length + 1).split('/')
+  // Images have the key directly after the host.
+  const key = first === 'repository' || first === format ? second : second === undefined ? first : undefined
+  const problem = await accessProblem({
+    site,
+    key: key || undefined,
+    format,
+    known,
+    authorization: authorization ?? undefined,
+  })
+  if (problem !== undefined && authorization !== undefined)
+    return { state: 'unusable', detail: authorization ? problem : (remedy ?? problem) }
+  const tried = trial && (await trialVerdict(trial, ask, authorization ? undefined : (remedy ?? problem)))
+  if (tried) return tried
+  if (problem !== undefined) return { state: 'unknown', detail: 'It is not known with which credentials it logs in' }
+  if (trial || site.startsWith('http:')) return undefined
+  return {
+    state: 'unknown',
+    detail: 'Its access is in order, but it cannot be asked whether it trusts the certificate',
+  }
+}

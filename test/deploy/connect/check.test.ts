@@ -1,0 +1,122 @@
+/** `cairn connect --check` with the real npm. test/clients/connect.test.ts has the other clients. */
+import assert from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import { readJournal } from '../../../deploy/connect/journal.js'
+import { FilePlan } from '../../../deploy/connect/plan.js'
+import { setupsOf } from '../../../deploy/connect/setups.js'
+import { formats } from '../../../formats/index.js'
+import { environment, newHome } from '../../clients/client.js'
+import { type TestFleet, testFleet } from '../../support/fleet.js'
+import { freePort } from '../../support/ports.js'
+import { connectAt, setupTarget, userMachine, writeFiles } from './laptop.js'
+
+describe('the check of a connected machine', () => {
+  let fleet: TestFleet
+  let [node, reads] = ['', '']
+  before(async () => {
+    fleet = await testFleet({ nodes: 1 })
+    node = fleet.nodeUrls[0] ?? ''
+    const virtual = { key: 'all', repo_type: 'virtual', members: ['own'] }
+    for (const fields of [{ key: 'own' }, virtual])
+      await fleet.api('POST', '/api/v1/repositories', { format: 'npm', is_public: false, ...fields })
+    reads = (await newToken('read')).value
+  })
+  after(() => fleet.close())
+
+  async function newToken(...scopes: string[]): Promise<{ id: string; value: string }> {
+    const made = await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes })
+    await fleet.settled()
+    return made as { id: string; value: string }
+  }
+
+  /** npm is connected to the node, knows the primary's address, and publishes with that token. */
+  async function laptop(publishes?: string) {
+    const home = await newHome(fleet.dir)
+    const args = ['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'npm', '--repository', 'all']
+    await connectAt(home, args, { environment: { CAIRN_TOKEN: reads } })
+    const setups = (await Promise.all(formats.map(setupsOf))).flat()
+    const npm = setups.find(({ programs }) => programs[0] === 'npm') ?? assert.fail()
+    const target = {
+      ...setupTarget({ base: `${node}/repository/all`, key: 'all', isPublic: false, token: reads }),
+      otherSites: [fleet.primaryUrl],
+      publishing: publishes === undefined ? undefined : { token: publishes, keys: ['own'] },
+    }
+    const place = { home, environment: {}, platform: process.platform }
+    const journal = readJournal(place)
+    const plan = new FilePlan(journal)
+    plan.add(npm.files(target, userMachine({ home })))
+    plan.apply(place, journal.connection)
+    const npmrc = join(home, '.npmrc')
+    return {
+      home,
+      edit: async (old: string | RegExp, text: string) =>
+        writeFile(npmrc, (await readFile(npmrc, 'utf8')).replace(old, text)),
+      /** The exit code and the rows. */
+      check: async (variables: Record<string, string> = {}) => {
+        const { code, output } = await connectAt(home, ['--check'], {
+          environment: { ...environment(home), ...variables },
+        })
+        assert.doesNotMatch(output, /cairn_/)
+        return `${code} ${output.slice(output.indexOf('\n') + 1)}`
+      },
+    }
+  }
+
+  it("fails if the client's token lacks the scope for a member, or is missing", async () => {
+    const { edit, check } = await laptop()
+    await edit(reads, (await newToken('read:all')).value)
+    assert.match(await check(), /^8 npm .* unusable: Its token lacks the scope read for own/)
+    await edit(/.*_authToken.*/, '')
+    assert.match(await check(), /^8 npm .* unusable: It has no token for this address/)
+  })
+
+  it('fails if a variable overrides the token, or gives the client a proxy that leads nowhere', async () => {
+    const { check } = await laptop()
+    const variable = `npm_config_${node.slice('http:'.length)}/repository/all/:_authToken`
+    assert.match(await check({ [variable]: 'wrong' }), /^8 npm .* unusable: .*not valid.*cairn connect/)
+    assert.match(await check({ npm_config_proxy: `http://127.0.0.1:${await freePort()}` }), /^8 .* proxy settings/)
+  })
+
+  it('tries the addresses of a lock file, and contacts none outside the fleet', async () => {
+    const { home, edit, check } = await laptop()
+    const lock = (...sites: string[]) => {
+      const resolved = sites.map((site) => `${site}/repository/own/a/-/a-1.0.0.tgz`)
+      return writeFiles(home, { 'package-lock.json': JSON.stringify({ resolved }) })
+    }
+    await lock(fleet.primaryUrl)
+    assert.match(await check(), /^0 npm .* ok\nnpm \(package-lock.json\) +primary .* ok\n$/)
+    await edit(/.*:_auth=.*/, '')
+    await lock(fleet.primaryUrl, 'https://madrid.invalid')
+    assert.match(
+      await check(),
+      /^8 .*\n.*primary .* unusable: It has no token.*\n.*madrid.* elsewhere: If that is a new node/,
+    )
+  })
+
+  it('fails if the token for publishing was replaced by one that reads, or was revoked', async () => {
+    const { id, value } = await newToken('read', 'write:own')
+    const [replaced, revoked] = [await laptop(value), await laptop(value)]
+    assert.match(await revoked.check(), /^0 .*\nnpm \(publishing\) .*\.npmrc +ok\n$/)
+    await replaced.edit(value, reads)
+    assert.match(
+      await replaced.check(),
+      /^8 .*\nnpm \(publishing\) .* unusable: Its token for publishing was removed or replaced/,
+    )
+    await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
+    await fleet.settled()
+    assert.match(await revoked.check(), /^8 .*\nnpm \(publishing\) .* unusable: .*cairn connect/)
+  })
+
+  it('says unknown, and nothing is ok, if the machine is not connected and the registry does not answer', async () => {
+    const home = await newHome(fleet.dir)
+    await writeFiles(home, { '.npmrc': `registry=${node}/repository/all/` })
+    const args = ['--check', '--client', 'npm', '--url', `http://127.0.0.1:${await freePort()}`]
+    const { code, output } = await connectAt(home, args, { environment: environment(home) })
+    assert.match(
+      `${code} ${output}`,
+      /^9 .*\nnpm .* unknown: The addresses of the fleet are not known. There is no reply/,
+    )
+  })
+})
