@@ -64,7 +64,7 @@ export class OuterConnection {
       return { status: reply.statusCode, id, body: reply.body }
     } catch (error) {
       this.close()
-      throw error
+      throw error instanceof errors.SocketError ? brokenOff() : error
     }
   }
 
@@ -74,6 +74,7 @@ export class OuterConnection {
   }
 }
 
+/** It is not undici's own SocketError, after which undici connects again without end. */
 export function brokenOff(): Error {
-  return new errors.SocketError('The tunnel broke off')
+  return Object.assign(new Error('the tunnel broke off'), { code: 'ECONNRESET' })
 }

@@ -9,7 +9,8 @@ import { brokenOff, OuterConnection } from './outer-connection.js'
 export type OpenSocket = (signal: AbortSignal) => Promise<Socket>
 
 const CONNECT_MS = 10_000
-const MOST_SPARE = 12
+/** Heartbeats keep the least number in use, so that a build does not begin with handshakes. */
+const [LEAST_SPARE, MOST_SPARE] = [3, 12]
 /** Beyond this many pieces on their way, each tunnel sends one at a time. */
 const MOST_SENDING = 48
 /** Below this round trip, a handshake costs too little to be made ahead. */
@@ -41,9 +42,10 @@ export class OuterPool {
     return this.#roundTripMs / (2 * this.#idle.size + 2)
   }
 
-  /** A connection for a new tunnel. One more is opened meanwhile, for the tunnel's first piece. */
+  /** A connection for a new tunnel, which leaves the last spare ones to pieces. One more is opened meanwhile, for its first piece. */
   async takeFirst(signal: AbortSignal): Promise<OuterConnection> {
-    const taken = this.#takeIdle() ?? this.#connect(signal)
+    const isScarce = this.#isFar && this.#idle.size <= LEAST_SPARE
+    const taken = (isScarce ? undefined : this.#takeIdle()) ?? this.#connect(signal)
     this.#provide(1)
     return taken
   }
@@ -52,7 +54,7 @@ export class OuterPool {
     this.#stop.signal.throwIfAborted()
     const taken =
       this.#takeIdle() ?? new Promise<OuterConnection>((resolve, reject) => this.#waiting.push({ resolve, reject }))
-    this.#provide(this.#roundTripMs < FAR_MS ? 0 : Math.min(MOST_SPARE, 2 * this.#sending))
+    this.#provide(this.#isFar ? Math.min(MOST_SPARE, LEAST_SPARE + 2 * this.#sending) : 0)
     return taken
   }
 
@@ -80,7 +82,7 @@ export class OuterPool {
 
   /** Opens spare connections, because a build is about to need them. */
   warmUp(): void {
-    if (this.#roundTripMs >= FAR_MS) this.#provide(MOST_SPARE)
+    if (this.#isFar) this.#provide(MOST_SPARE)
   }
 
   /** Drops the free connections, which may have died unnoticed. */
@@ -92,6 +94,10 @@ export class OuterPool {
   close(): void {
     this.#stop.abort(brokenOff())
     for (const connection of this.#all) connection.close()
+  }
+
+  get #isFar(): boolean {
+    return this.#roundTripMs >= FAR_MS
   }
 
   #takeIdle(): OuterConnection | undefined {

@@ -4,7 +4,7 @@ import { createHash, randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage } from 'node:http'
-import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net'
+import { type AddressInfo, connect, createServer as createTcpServer, Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it, type TestContext } from 'node:test'
@@ -16,6 +16,7 @@ import { type ServeOptions, serve } from '../../../protocol/http/engine/server.j
 import { uwsEngine } from '../../../protocol/http/engine/uws.js'
 import { text } from '../../../protocol/http/reply.js'
 import { TunnelEntrance, type TunnelLimits } from '../../../protocol/http/tunnel/entrance.js'
+import { OuterConnection } from '../../../protocol/http/tunnel/outer-connection.js'
 import { Passage } from '../../../protocol/http/tunnel/passage.js'
 import { tunnelsTo } from '../../../protocol/http/tunnel/tunnels.js'
 import { MAX_PIECE_BYTES, TUNNEL_HEADER, TUNNEL_PATH } from '../../../protocol/http/tunnel/wire.js'
@@ -123,6 +124,14 @@ describe('a tunnel', () => {
     const isLost = ({ headers }: IncomingMessage) => String(headers[TUNNEL_HEADER]).startsWith('send') && ++pieces === 4
     await transfersBothWays(clientAt(t, await collectingProxy(t, url, isLost)))
     assert.ok(pieces > 4)
+  })
+
+  it('fails at once if its requests are cut off, or their connection has closed', async (t) => {
+    const { url } = await entranceAt(t)
+    const cutting = await collectingProxy(t, url, () => true)
+    await assert.rejects(clientAt(t, cutting).request({ method: 'GET', path: '/' }), { code: 'ECONNRESET' })
+    const connection = new OuterConnection(new URL(url), new Socket().destroy())
+    await assert.rejects(connection.request({ verb: 'open' }), { code: 'ECONNRESET' })
   })
 
   it('ends at a server that does not hold the pinned key', async (t) => {
