@@ -343,6 +343,20 @@ describe('the page Connect', () => {
     assert.doesNotMatch(lines, /CAIRN_TOKEN|YOUR-TOKEN/)
   })
 
+  it("shows PowerShell's lines and Windows's paths to a browser on Windows, and to whoever asks for them", async () => {
+    await create('modules', 'terraform', { is_public: false })
+    const linesIn = (text: string) => wordsOf(text.slice(text.indexOf('class="clients"')))
+    const fields = { do: 'token', right: 'read', days: '90' }
+    const headers = { 'user-agent': 'Mozilla/5.0 (Windows NT 10.0; Win64; x64)' }
+    const onWindows = linesIn((await admin.post('/browse/modules/connect', fields, headers)).text)
+    assert.match(onWindows, /%APPDATA%\\terraform\.rc.*curl\.exe -f -u \S*admin:cairn_/s)
+    const chosen = linesIn((await admin.post('/browse/modules/connect?shell=posix', fields, headers)).text)
+    assert.match(chosen, /~\/\.terraformrc.*curl -f/s)
+    const inCi = linesIn((await admin.get('/browse/modules/connect?where=ci&shell=powershell')).text)
+    assert.match(inCi, /Add-Content \S*\$env:APPDATA\/terraform\.rc.*admin:\$env:CAIRN_TOKEN/s)
+    assert.doesNotMatch(inCi, /\$CAIRN_TOKEN|YOUR-TOKEN/)
+  })
+
   it('explains the kinds of credentials for CI, whose lines name a variable in place of the token', async () => {
     assert.match(
       (await admin.get('/browse/connected/connect?where=ci')).text,

@@ -1,6 +1,7 @@
 /** Connects clients to a repository, on a person's machine or in CI: lines to copy for each client, and a token that is made right there. */
 
 import type { z } from 'zod'
+import { ONLY_POSIX } from '../../../protocol/format/guide-text.js'
 import { newTokenShape } from '../../../protocol/rest/shapes/new-token.js'
 import { guideShape, memberList, repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { copyable, copyableLines } from '../../copy.js'
@@ -10,6 +11,7 @@ import { moment } from '../../table.js'
 import { address } from '../address.js'
 import { clientTabs } from '../client-tabs.js'
 import { type AdminPage, adminPath, type PageContext, type PageView } from '../page.js'
+import { type ShellChoice, shellLinks } from '../shell-choice.js'
 import { formatIn } from './kinds.js'
 import { connectCommand, nodeOffer } from './nearby-node.js'
 
@@ -73,7 +75,7 @@ async function writeScope(rest: RestReader, key: string): Promise<string> {
 
 /** `token`: has just been made, and is shown this once. */
 async function connectView(context: PageContext, client: string | null, token?: NewToken): Promise<PageView> {
-  const { rest, params, query, path } = context
+  const { rest, params, query, path, shell } = context
   const key = params.repository ?? ''
   const repository = await rest.get(api`/repositories/${key}`, repositoryShape)
   const isCi = query.get('where') === 'ci'
@@ -84,17 +86,18 @@ async function connectView(context: PageContext, client: string | null, token?: 
     has_setup,
     part_of,
     token_placeholder: placeholder,
-  } = await rest.get(api`/repositories/${key}/guide`, guideShape, { site: offer.site })
+  } = await rest.get(api`/repositories/${key}/guide`, guideShape, { site: offer.site, shell })
   const place = (where: string | undefined, text: string) =>
-    html`<a href="${path}?${queryOf({ where, client: client ?? undefined })}"${isCi === (where === 'ci') && html` aria-current="true"`}>${text}</a>`
+    html`<a href="${path}?${queryOf({ where, client: client ?? undefined, shell: query.get('shell') ?? undefined })}"${isCi === (where === 'ci') && html` aria-current="true"`}>${text}</a>`
   const tabs = clients.map((one) => {
-    const steps = isCi ? stepsInCi(one.steps, placeholder) : stepsAtHome(one.steps, placeholder, token?.value)
+    const steps = isCi ? stepsInCi(one.steps, placeholder, shell) : stepsAtHome(one.steps, placeholder, token?.value)
     return { client: one.client, content: steps.map((step) => stepOf(step, one.client)) }
   })
   const form = tokenForm(context, repository, {
     client: client ?? '',
     where: isCi ? 'ci' : '',
     node: offer.site ? 'near' : '',
+    shell: query.get('shell') ?? '',
   })
   const credential = token
     ? newToken(token, isCi)
@@ -105,7 +108,7 @@ async function connectView(context: PageContext, client: string | null, token?: 
     title: `Connect to ${key}`,
     content: html`<div class="connect"><section><h2>Where will you use it?</h2><nav class="orders places" aria-label="Where the client runs">${place(undefined, 'On my machine')}${place('ci', 'In CI')}</nav></section>
 <section><h2>${isCi && !token ? 'Choose how the job logs in' : 'Token'}</h2>${credential}</section>
-<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${offer.content}${clientTabs(tabs, client)}${has_setup && (await connectCommand(context, key))}</section></div>`,
+<section><h2>Set up your client</h2>${await widerSource(rest, repository, part_of[0])}${offer.content}${shellLinks(context)}${clientTabs(tabs, client)}${has_setup && (await connectCommand(context, key))}</section></div>`,
   }
 }
 
@@ -134,14 +137,16 @@ function stepsAtHome(steps: readonly GuideStep[], placeholder: string, token = p
 }
 
 /** The step for CI replaces those that contain the token. Commands that remain take it from the same variable. */
-function stepsInCi(steps: readonly GuideStep[], placeholder: string): GuideStep[] {
+function stepsInCi(steps: readonly GuideStep[], placeholder: string, shell: ShellChoice): GuideStep[] {
+  const variableIn = ({ code }: GuideStep) =>
+    shell === 'powershell' && !code.startsWith(ONLY_POSIX) ? '$env:CAIRN_TOKEN' : '$CAIRN_TOKEN'
   const ci = steps.find(({ title }) => title === IN_CI)
   const others = steps
     .filter(
       (step) =>
         step !== ci && !(ci && step.code.includes(placeholder) && (step.title === LOG_IN || step.file !== null)),
     )
-    .map((step) => ({ ...step, code: step.code.replaceAll(placeholder, '$CAIRN_TOKEN') }))
+    .map((step) => ({ ...step, code: step.code.replaceAll(placeholder, variableIn(step)) }))
     .filter(({ code }) => code !== ci?.code)
   const isFirst = ({ title }: GuideStep) => title === 'Set up'
   const logIn = ci ? [{ ...ci, title: 'Use the token' }] : []
@@ -160,7 +165,7 @@ function whyToken({ is_public }: Repository): string {
 function tokenForm(
   context: PageContext,
   { key, is_public }: Repository,
-  kept: Record<'client' | 'where' | 'node', string>,
+  kept: Record<'client' | 'where' | 'node' | 'shell', string>,
 ): Content {
   const { forms, visitor, path, hasAccounts, publishes } = context
   const query = Object.fromEntries(new URLSearchParams(queryOf(kept)))
