@@ -174,5 +174,6 @@ export async function readLine(terminal: Terminal): Promise<string> {
     text += String(chunk)
     if (text.length > MAX_LINE) throw usageError('Standard input holds more than one line')
   }
-  return text.replace(/\r?\n$/, '')
+  // PowerShell 5.1 may put a byte order mark before what it pipes.
+  return text.replace(/^\uFEFF|\r?\n$/g, '')
 }

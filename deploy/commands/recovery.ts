@@ -7,6 +7,7 @@ import { Command } from 'commander'
 import { parseVerifierKey } from '../../protocol/contract/log/checkpoint.js'
 import { endorse, newRecoveryKey, parseRecoveryKey, publicHalves } from '../../protocol/contract/recovery/key.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { makePrivate } from '../platform/private-file.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { readTextFile } from './input-file.js'
 import { clientCommand } from './options.js'
@@ -50,7 +51,7 @@ async function create(flags: ClientFlags & CreateFlags, terminal: Terminal): Pro
   const halves = publicHalves(parseRecoveryKey(text))
   const path = flags.out === undefined ? undefined : resolve(terminal.folder, flags.out)
   // Written before the registry uses the key, so that a failure cannot leave a key in use that nobody has.
-  if (path !== undefined) await writeNew(path, `${text}\n`)
+  if (path !== undefined) await writeNew(path, `${text}\n`, terminal)
   try {
     await client.call('PUT /recovery-key', { body: { ...halves, endorsement: before && endorse(halves, before) } })
   } catch (error) {
@@ -65,9 +66,11 @@ async function create(flags: ClientFlags & CreateFlags, terminal: Terminal): Pro
   )
 }
 
-async function writeNew(path: string, text: string): Promise<void> {
+async function writeNew(path: string, text: string, terminal: Terminal): Promise<void> {
   try {
-    await writeFile(path, text, { flag: 'wx', mode: 0o600, flush: true })
+    await writeFile(path, '', { flag: 'wx', mode: 0o600 })
+    makePrivate(path, terminal)
+    await writeFile(path, text, { flush: true })
   } catch (cause) {
     throw new RegistryError('invalid', `${path} exists or cannot be written; name a new file`, { cause, code: 'usage' })
   }

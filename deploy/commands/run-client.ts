@@ -3,7 +3,6 @@
  * node joins with a join key, finds peers on the local network, and leaves nothing behind but the record of the build.
  */
 
-import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { constants } from 'node:os'
@@ -19,6 +18,9 @@ import { nodeSettings } from '../config/parts.js'
 import { credentialFor, loginToken } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import type { Home, Variables } from '../platform/home.js'
+import { makePrivate } from '../platform/private-file.js'
+import { startProgram } from '../platform/programs.js'
 import { chosenSites, type SiteCandidate } from '../sites.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
@@ -72,6 +74,8 @@ async function runBeside(
   folder: string,
   terminal: Terminal,
 ): Promise<number> {
+  // On Windows, the temporary folder of a service is open to other accounts.
+  makePrivate(folder, terminal)
   const mdns = terminal.environment.CAIRN_MDNS || 'yes'
   const options = { join: key, data: folder, host: '127.0.0.1', port: '0', logLevel: 'silent', mdns }
   const { values } = await settingsFor('node', options, terminal)
@@ -95,14 +99,9 @@ async function runBeside(
       ...one.repository,
       mirrored_site: one.site,
     }))
-    const variables = await clientVariables(
-      [...chosen, ...sites],
-      { url: node.url, token, folder },
-      formats,
-      terminal.environment,
-    )
+    const variables = await clientVariables([...chosen, ...sites], { url: node.url, token, folder }, formats, terminal)
     const startedAt = new Date()
-    const exitCode = await exitCodeOf(command, { ...terminal.environment, CAIRN_URL: node.url, ...variables })
+    const exitCode = await exitCodeOf(command, { CAIRN_URL: node.url, ...variables }, terminal)
     const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
     if (watch) await recordStep({ ...step, watch }, { url: node.url, token }, terminal)
     return exitCode
@@ -171,7 +170,7 @@ async function clientVariables(
   repositories: readonly Found[],
   { url, token, folder }: { url: string; token: string | undefined; folder: string },
   formats: readonly Format[],
-  inherited: NodeJS.ProcessEnv,
+  { environment: inherited, platform }: Home,
 ): Promise<Record<string, string>> {
   const all: Record<string, string> = {}
   for (const { key, format: name, type, isPublic, mirrored_site: mirroredSite } of repositories) {
@@ -179,7 +178,8 @@ async function clientVariables(
     const base = `${url}/repository/${key}`
     const format = formats.find((one) => one.name === name)
     const kind = { isPublic, isLocal: type === 'local', isRemote: type === 'remote' }
-    const made = format && environmentOf(format, { base, key, token, folder: own, mirroredSite, ...kind }, inherited)
+    const made =
+      format && environmentOf(format, { base, key, token, folder: own, mirroredSite, platform, ...kind }, inherited)
     Object.assign(all, made?.variables)
     for (const [file, text] of Object.entries(made?.files ?? {})) {
       const path = join(own, file)
@@ -191,10 +191,12 @@ async function clientVariables(
 }
 
 /** Runs the command, forwards signals to it, and returns its exit code in the way of shells. */
-function exitCodeOf([file = '', ...args]: string[], env: NodeJS.ProcessEnv): Promise<number> {
+function exitCodeOf(command: string[], variables: Variables, home: Home): Promise<number> {
   return new Promise((resolve) => {
-    const child = spawn(file, args, { stdio: 'inherit', env })
-    const pass = (signal: NodeJS.Signals): void => void child.kill(signal)
+    const child = startProgram(command, home, { stdio: 'inherit', variables })
+    // On Windows, the console gives Ctrl-C to the command itself, and `kill` would end it before it has cleaned up.
+    const pass = (signal: NodeJS.Signals): void =>
+      void (home.platform === 'win32' && signal === 'SIGINT' ? undefined : child.kill(signal))
     const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
     for (const signal of signals) process.on(signal, pass)
     const end = (code: number): void => {

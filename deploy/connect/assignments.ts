@@ -1,6 +1,6 @@
 /** Gives each client its repository, and plans the files that lead it there. */
 import { resolve } from 'node:path'
-import type { ClientPublishing, SetupTarget } from '../../protocol/format/client-setup.js'
+import type { ClientPublishing, SettingsFile, SetupTarget } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { chosenSites } from '../sites.js'
 import type { Terminal } from '../terminal.js'
@@ -19,6 +19,7 @@ export interface ClientAssignment {
 
 export interface ClientDestination extends Pick<SetupTarget, 'site' | 'otherSites' | 'token'> {
   publishing?: (format: string) => ClientPublishing | undefined
+  authorities?: SettingsFile | undefined
 }
 
 export interface PlannedClients {
@@ -69,6 +70,7 @@ export function planClients(
   terminal: Terminal,
 ): PlannedClients {
   const planned: PlannedClients = { plan: new FilePlan(journal), connected: [], notes: [], hasMalformedFile: false }
+  if (destination.authorities) planned.plan.add([destination.authorities])
   for (const one of assigned) {
     const { name, setup } = one.client
     const refusal = refusalOf(() => {
@@ -84,10 +86,11 @@ export function planClients(
 
 function targetOf(
   { client, repository, mirrors, site }: ClientAssignment,
-  { publishing, ...place }: ClientDestination,
+  { publishing, authorities, ...place }: ClientDestination,
 ): SetupTarget {
   return {
     ...place,
+    authorities: authorities?.path,
     publishing: client.setup.publishes && publishing?.(client.format),
     base: `${place.site}/repository/${repository.key}`,
     key: repository.key,

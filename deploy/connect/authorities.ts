@@ -3,6 +3,7 @@
  * vouches for a node, those clients get a file with all the authorities that this machine trusts.
  */
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
@@ -16,14 +17,15 @@ import { cairnFolder, type Home } from '../platform/home.js'
 
 const HANDSHAKE_MS = 15_000
 
-/** Returns undefined if the clients need no such file for this address. */
+/** Returns undefined if the clients need no such file for this address. A laptop keeps the file while it is away from its proxy. */
 export async function authoritiesFile(site: string, home: Home): Promise<SettingsFile | undefined> {
   const url = new URL(site)
-  if (url.protocol !== 'https:' || !(await isUnknownToNode(url))) return undefined
+  const path = join(cairnFolder(home), 'authorities.pem')
+  if (url.protocol !== 'https:' || !(existsSync(path) || (await isUnknownToNode(url)))) return undefined
   const all = await trustedAuthorities(process.env, process.platform)
   const distinct = new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem.replaceAll('\r', '')]))
   return {
-    path: join(cairnFolder(home), 'authorities.pem'),
+    path,
     syntax: 'whole',
     entries: [{ key: [], text: `${[...distinct.values()].join('\n')}\n` }],
     note: `These are the authorities that this machine trusts, for clients whose own list lacks that of ${url.host}.`,

@@ -7,6 +7,7 @@ import { setClientTokens, tokenWith } from '../login/machine.js'
 import { withMembers } from '../sites.js'
 import { ask, counted, print, type Terminal } from '../terminal.js'
 import { assign, type ClientAssignment, type ClientDestination, planClients, refusalOf } from './assignments.js'
+import { authoritiesFile } from './authorities.js'
 import { chooseDestination } from './destination.js'
 import { type MachineClient, machineClients } from './installed.js'
 import { type ConnectJournal, type LastConnection, readJournal } from './journal.js'
@@ -89,8 +90,9 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
   const { url } = place.chosen
   if (!flags.json) terminal.out.write(`${addressTable(place.measured)}\n`)
 
+  const authorities = await authoritiesFile(url, terminal)
   const planFor = (destination: Pick<ClientDestination, 'token' | 'publishing'>) =>
-    planClients(assigned, { site: url, otherSites: place.otherSites, ...destination }, journal, terminal)
+    planClients(assigned, { site: url, otherSites: place.otherSites, authorities, ...destination }, journal, terminal)
   const question = { assigned, address: url, plan: planFor({ token: first.token }).plan }
   const publishing = await choosePublishing(first, question, flags, terminal)
   const { session, rights } = publishing

@@ -16,7 +16,7 @@ import {
 } from '../../protocol/format/client-setup.js'
 import type { Format } from '../../protocol/format/format.js'
 import type { PackageClient, SettingValue, ValueSetting } from '../../protocol/format/package-client.js'
-import { pathOf } from '../../protocol/format/settings-place.js'
+import { findPath, pathOf } from '../../protocol/format/settings-place.js'
 import { fileText, isList, keyOf, plainText, SPELLINGS } from '../../protocol/format/settings-text.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 
@@ -65,7 +65,7 @@ function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine)
   if (refusal !== undefined) throw new RegistryError('unsupported', refusal)
   const files = byFile(settingsOf(client, 'connect', hasToken)).flatMap(([file, own]): SettingsFile | [] => {
     const { syntax = 'whole', places } = file
-    if (!places) return []
+    if (!places || (file.isOptional && !findPath(file, machine))) return []
     const path = pathOf(file, machine)
     if (syntax === 'whole') return { path, syntax, entries: [{ key: [], text: `${fileText(file, own)}\n` }] }
     return { path, syntax, entries: own.flatMap((setting) => entriesOf(syntax, setting)) }

@@ -74,6 +74,8 @@ export interface ClientFile {
   name?: string
   /** Where the file is on a user's machine. The first place that applies counts. */
   places?: readonly SettingsPlace[]
+  /** If no place applies, `cairn connect` leaves the file out, instead of refusing the client. */
+  isOptional?: true
   /** Its name in the `folder` of `cairn run`, and the variable that tells the client its path. */
   temporary?: { name: string; variable?: string }
 }

@@ -4,12 +4,18 @@ import type { UserMachine } from './client-setup.js'
 import type { ClientFile, SettingsPlace } from './package-client.js'
 
 /** The first of the file's places that applies. Throws `unsupported` if none does. */
-export function pathOf({ places = [] }: ClientFile, machine: UserMachine): string {
+export function pathOf(file: ClientFile, machine: UserMachine): string {
+  const path = findPath(file, machine)
+  if (path) return path
+  throw new RegistryError('unsupported', 'It is not known where its settings are on this machine')
+}
+
+export function findPath({ places = [] }: ClientFile, machine: UserMachine): string | undefined {
   for (const place of places) {
     const path = pathAt(place, machine)
     if (path) return path
   }
-  throw new RegistryError('unsupported', 'It is not known where its settings are on this machine')
+  return undefined
 }
 
 /** Returns undefined if the place does not apply to this machine. */

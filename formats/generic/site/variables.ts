@@ -2,6 +2,7 @@
 import type { UserMachine } from '../../../protocol/format/client-setup.js'
 import { type ClientFile, type ClientSetting, only } from '../../../protocol/format/package-client.js'
 import { inShellOf } from '../../../protocol/format/powershell.js'
+import { pathOf } from '../../../protocol/format/settings-place.js'
 import { command } from '../../../protocol/runtime/shell-command.js'
 
 export type SiteVariables = Record<string, string>
@@ -49,7 +50,11 @@ const POWERSHELL: ShellFiles = {
   variables: { syntax: 'lines', places: ['$APPDATA/cairn/variables.ps1'] },
   reading: `if (Test-Path ${IN_POWERSHELL}) { . ${IN_POWERSHELL} }`,
   // Each version has a profile of its own. A machine with only one of them gets the line once.
-  profiles: [0, -1].map((at) => ({ syntax: 'lines', places: [(machine) => powerShellProfiles(machine).at(at)] })),
+  profiles: [0, -1].map((at) => ({
+    syntax: 'lines',
+    isOptional: true,
+    places: [(machine) => powerShellProfiles(machine).at(at)],
+  })),
   keyOf: (variable) => `$env:${variable} =`,
   note: `New windows of PowerShell have these variables, but cmd.exe and Git Bash do not. Type \`. ${IN_POWERSHELL}\` in those that are open.`,
 }
@@ -76,9 +81,10 @@ export function profileSettings(platform: string): ClientSetting[] {
   return only('connect', ...profiles.map((file) => ({ file, key: reading, value: reading })))
 }
 
-/** Says why no shell would read the variables, if that is so. */
+/** Says why no shell would read the variables, if that is so. A renewal in the background may not find the profile that reads them. */
 export function profileRefusal(machine: UserMachine): string | undefined {
   if (machine.platform !== 'win32' || powerShellProfiles(machine).length > 0) return undefined
+  if (machine.exists(pathOf(POWERSHELL.variables, machine))) return undefined
   return 'It needs variables, and PowerShell has no profile to set them. Allow scripts, run `New-Item -Force $PROFILE` in PowerShell, and connect again'
 }
 

@@ -220,6 +220,8 @@ export class SyncedFolder {
 
   /** When this resolves, all names that were added or removed before the call are durable. */
   sync(): Promise<void> {
+    // Windows cannot sync a folder.
+    if (process.platform === 'win32') return Promise.resolve()
     if (!this.#running) return this.#run()
     this.#next ??= this.#running.then(ignore, ignore).then(() => {
       this.#next = undefined
@@ -259,8 +261,6 @@ export class SyncedFolder {
 
 /** Makes the names in a folder durable once. */
 export async function syncFolder(path: string, sync = syncToDisk): Promise<void> {
-  // Windows does not open folders.
-  if (process.platform === 'win32') return
   const folder = new SyncedFolder(path, sync)
   try {
     await folder.sync()

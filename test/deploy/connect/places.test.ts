@@ -158,6 +158,11 @@ describe('the variables of tools that download from sites', () => {
     })
   })
 
+  it('are renewed by a scheduled task, which does not know where the profiles are', async () => {
+    const existing = [`${ROAMING}/cairn/variables.ps1`]
+    assert.deepEqual(await pathsOf('rustup', 'win32', { existing }), existing)
+  })
+
   it('are refused on Windows if no profile would read them, or if the tool does not exist there', async () => {
     const variables = {
       PSMODULEPATH: 'C:\\Program Files\\PowerShell\\Modules;C:\\Program Files\\WindowsPowerShell\\Modules',
