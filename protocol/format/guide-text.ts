@@ -1,5 +1,6 @@
 /** The texts that are made from the descriptions of clients: steps to follow, install commands, and the lines of a format at a glance. */
 
+import { ONLY_POSIX } from '../runtime/shell-command.js'
 import {
   type ClientGuide,
   type ClientLines,
@@ -16,8 +17,6 @@ const TITLES = { configure: 'Set up', logIn: 'Log in', publish: 'Publish', insta
 const STEPS = ['configure', 'logIn', 'publish', 'install', 'ci'] as const
 /** Clients in a snippet; the most used ones stand first in each format. */
 const IN_SNIPPET = 2
-/** It stands before the lines that have no counterpart in PowerShell. */
-export const ONLY_POSIX = '# These lines are for a POSIX shell, as in WSL, and not for PowerShell'
 
 interface ClientStep extends ClientLines {
   title: string

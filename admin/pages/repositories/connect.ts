@@ -1,9 +1,9 @@
 /** Connects clients to a repository, on a person's machine or in CI: lines to copy for each client, and a token that is made right there. */
 
 import type { z } from 'zod'
-import { ONLY_POSIX } from '../../../protocol/format/guide-text.js'
 import { newTokenShape } from '../../../protocol/rest/shapes/new-token.js'
 import { guideShape, memberList, repositoryShape } from '../../../protocol/rest/shapes/records.js'
+import { ONLY_POSIX } from '../../../protocol/runtime/shell-command.js'
 import { copyable, copyableLines } from '../../copy.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, queryOf, type RestReader } from '../../rest.js'
