@@ -4,6 +4,7 @@
 export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/': 'first-steps/console',
   '/search': 'repositories/search',
+  '/admin/client': 'first-steps/client',
   '/advisories': 'protection/advisories',
   '/browse': 'repositories/repositories',
   '/browse/*/access': 'people/rights',

@@ -50,7 +50,7 @@ export async function update(flags: ClientFlags, terminal: Terminal): Promise<vo
       if (isUpdated) return `Updated from ${own} to ${release.version}, build ${release.build}`
       return isAhead
         ? `Nothing was changed: this is ${own}, and ${url} has only ${release.version}`
-        : `This is ${own}, as at ${url}`
+        : `This client is up to date: ${url} has ${own}, too`
     },
   )
 }

@@ -43,6 +43,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/operations': { shows: 'authenticated', does: {} },
   '/browse': { shows: 'anyone', does: {} },
   '/search': { shows: 'anyone', does: {} },
+  '/admin/client': { shows: 'anyone', does: {} },
   '/admin/users': { shows: 'auditor', does: all('administrator', 'create suspend') },
   '/admin/users/{name}': {
     // Oneself, or as an auditor: REST looks.

@@ -42,7 +42,7 @@ describe('the small client from a node that is cut off and was restarted', () =>
   }
   before(async () => {
     fleet = await testFleet({ nodes: 1, node: { anonymous: false } })
-    const line = await shownLine(fleet.primaryUrl, fleet.nodeUrls[0])
+    const line = await shownLine(fleet.primaryUrl, `${fleet.nodeUrls[0]}/`)
     await untilKept(fleet.primaryUrl, join(fleet.dir, 'node-1'))
     await fleet.stopPrimary()
     await fleet.stopNode(0)

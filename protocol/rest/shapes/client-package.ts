@@ -18,7 +18,7 @@ const SCRIPT = `
 const [,sum,url]=process.argv,
 cwd=fs.mkdtempSync(path.join(os.tmpdir(),'cairn-')),
 env={NODE_USE_SYSTEM_CA:1,NODE_EXTRA_CA_CERTS:[process.env.SSL_CERT_FILE||'/etc/ssl/certs/ca-certificates.crt','/etc/pki/tls/cert.pem'].find(fs.existsSync),...process.env},
-npm=a=>child_process.execSync('npm '+a+' -g --no-update-notifier --fetch-retries=0 --registry='+JSON.stringify(url+'/api/v1/client/npm'),{cwd,env,maxBuffer:3e7,stdio:'pipe'})+'';
+npm=a=>child_process.execSync('npm '+a+' -g --no-update-notifier --fetch-retries=0 --registry='+JSON.stringify(url+'/api/v1/client/npm').replace('//api/v1','/api/v1'),{cwd,env,maxBuffer:3e7,stdio:'pipe'})+'';
 try{
 const b=Buffer.from(npm('view '+sum+' base64').match(/[A-Za-z0-9+/]{200,}/)+'','base64');
 if(require('crypto').createHash('sha256').update(b).digest('hex')==sum)fs.writeFileSync(cwd+'/cairn.tgz',b);
