@@ -1,7 +1,7 @@
 /** The small client after an upgrade of the primary, at a node that lies, and in other shells. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { X509Certificate } from 'node:crypto'
+import { randomUUID, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
@@ -193,7 +193,8 @@ describe('the small client after the primary was upgraded and has replaced its k
 
   it("on Windows, the command trusts an authority of the user's store", missing(wine), async (t) => {
     const windows = await windowsLaptop(fleet.dir)
-    const front = await tlsFront(fleet.dir, node)
+    // Tests share Wine's registry, and OpenSSL considers only one of several roots with the same subject.
+    const front = await tlsFront(fleet.dir, node, randomUUID())
     t.after(() => front.close())
     const ask = () => windows.run(`cairn repo list --json --url ${front.url}`)
     assert.match((await ask()).output, /its certificate is not trusted here/)

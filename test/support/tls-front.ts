@@ -14,9 +14,9 @@ export interface TlsFront {
 }
 
 /** `dir`: where its key and certificate go. */
-export async function tlsFront(dir: string, behind: string): Promise<TlsFront> {
+export async function tlsFront(dir: string, behind: string, subject?: string): Promise<TlsFront> {
   const [key, certificate] = [join(dir, 'front.key'), join(dir, 'front.crt')]
-  await selfSigned(key, certificate)
+  await selfSigned(key, certificate, subject)
   const server = createServer({ key: readFileSync(key), cert: readFileSync(certificate) }, (incoming, outgoing) => {
     const { method = 'GET', headers, url = '/' } = incoming
     const passed = request(behind + url, { method, headers }, (reply) => {

@@ -87,6 +87,6 @@ function certificatesIn(text: string): string[] {
 
 const run: SystemProgram = (program, args) =>
   new Promise((resolve) => {
-    const limits = { timeout: 5_000, maxBuffer: 32 * 1024 * 1024, windowsHide: true }
+    const limits = { timeout: 12_000, maxBuffer: 32 * 1024 * 1024, windowsHide: true }
     execFile(program, args, limits, (error, stdout) => resolve(error ? undefined : stdout))
   })
