@@ -11,7 +11,8 @@
 #     docker run -d --name cairn --restart unless-stopped --read-only --env-file ~/cairn.env \
 #       -v cairn:/data -p 8080:8080 -p 9080:9080 cairn primary --public-urls "http://$address:8080,http://localhost:8080"
 #     docker run -d --name cairn-node --restart unless-stopped --read-only --env-file ~/cairn.env \
-#       -v cairn-node:/data -p 8081:8080 cairn node --name office-1 --public-urls "http://$address:8081,http://localhost:8081"
+#       -v cairn-node:/data -p 8081:8080 -p 7000-7001:7000-7001 \
+#       cairn node --name office-1 --mesh-port 7000 --bulk-port 7001 --public-urls "http://$address:8081,http://localhost:8081"
 #
 # Without CAIRN_DATABASE_URL the primary runs on the embedded Postgres, below /data. `--target without-postgres` leaves that out.
 # A new volume at /backups belongs to the image's user, for CAIRN_BACKUP=/backups.
@@ -51,8 +52,8 @@ WORKDIR /cairn
 # The user `node`. Kubernetes can tell only by a number that it is not root.
 USER 1000:1000
 VOLUME /data
-# HTTP; TLS for nodes (primary); mesh (node).
-EXPOSE 8080 9080 7000
+# HTTP; TLS for nodes (primary); mesh and bulk (node, if CAIRN_MESH_PORT and CAIRN_BULK_PORT say so).
+EXPOSE 8080 9080 7000 7001
 HEALTHCHECK --interval=5s --timeout=5s --start-period=5m CMD ["node", "/opt/image/health.mjs"]
 ENTRYPOINT ["cairn"]
 CMD ["primary"]

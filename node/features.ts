@@ -13,7 +13,7 @@ import { NodeFeatures } from './feature-list.js'
 import { heartbeatFeature } from './heartbeat/feature.js'
 import { leaseDeliveryFeature, leaseFeature, pendingFeature } from './lease/feature.js'
 import { linkFeature } from './link/feature.js'
-import { membershipFeature } from './membership/feature.js'
+import { membershipFeature, primaryAddressFeature } from './membership/feature.js'
 import { meshFeature, meshPortsFeature } from './mesh/feature.js'
 import { newsFeature } from './news/feature.js'
 import { originFeature } from './origin/feature.js'
@@ -34,6 +34,7 @@ export const NODE_FEATURES = new NodeFeatures<NodeProcessParts>()
   .add(membershipFeature)
   .add(accessFeature)
   .add(meshFeature)
+  .add(primaryAddressFeature)
   .add(patchesFeature)
   .add(blobsFeature)
   .add(newsFeature)

@@ -118,7 +118,7 @@ export const SETTINGS = {
   fleetPort: optional(kinds.port, PRIMARY, 'port + 1000', { help: 'TLS port for nodes' }),
   fleetHost: optional(kinds.host, PRIMARY, 'as host', { help: 'Address that the TLS port listens on' }),
   fleetUrl: optional(kinds.fleetHost, SERVERS, 'fleet host, or the name of this machine', {
-    help: 'Address of the primary’s TLS port, as nodes reach it. A node reads it only to join with a secret',
+    help: 'Address of the primary’s TLS port, as nodes reach it. The primary tells it to its nodes; at a node, it takes precedence',
   }),
   tunnels: setting(kinds.flag, PRIMARY, 'yes', {
     help: 'Whether nodes may also connect through the https address for clients',
@@ -202,7 +202,7 @@ export const SETTINGS = {
   }),
   join: optional(kinds.text, ['node'], 'the identity in data', {
     secret: true,
-    help: 'Join token; needed for the first start only',
+    help: 'Join token; needed for the first start only. Later, a new one tells the node the primary’s address',
   }),
   name: optional(kinds.text, ['node'], 'as its join token says', { help: 'Name of the node' }),
   connection: setting(kinds.connection, ['node'], 'auto', {

@@ -50,6 +50,7 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
   const witness = witnessOf({ id: node, publicKey: Buffer.from(publicKey).toString('base64url') })
   const witnessing = new Witnessing({ replica, self: witness, key, nowMs: Date.now })
   const learn = async (reply: HeartbeatReply) => {
+    await parts.primaryAddresses.learn(reply.address)
     await witnessing
       .consider(reply.cosign)
       .catch((error: unknown) => log.warn(errorFields(error), 'a checkpoint was not cosigned'))
@@ -58,7 +59,7 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
     // The list is complete: it contains every peer that the primary heard from lately.
     mesh.introduce(reply.peers, true)
     parts.census.known = reply.peers
-    parts.census.seenAt = reply.seenAt
+    parts.census.seenAt = link.ways.known.way?.isProxied ? undefined : reply.seenAt
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
     if (!link.reachable) return

@@ -13,8 +13,10 @@ import type { Position } from '../../protocol/contract/records/changes.js'
 import { CAPABILITY } from '../../protocol/contract/wire/capability.js'
 import { NODE_REVOKED } from '../../protocol/contract/wire/identity.js'
 import type { RecentTraffic } from '../../protocol/contract/wire/node-traffic.js'
+import { signedAddressSchema } from '../../protocol/contract/wire/primary-address.js'
 import { type SyncShortage, syncPolicySchema } from '../../protocol/contract/wire/sync-policy.js'
 import type { NeighbourCounts } from '../../protocol/process/doctor/connections.js'
+import type { AddressProblem } from '../../protocol/process/doctor/moved-primary.js'
 import type { DownloadCount, DownloadTally } from '../../protocol/process/observe/tally.js'
 import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import type { TokenUses } from '../../protocol/registry/access/uses.js'
@@ -28,6 +30,8 @@ import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from '../membership/removal.js'
 
 const replySchema = z.object({
+  /** The primary's address, unless the node has sent its tag. Older primaries name none. */
+  address: signedAddressSchema.optional().catch(undefined),
   peers: z.array(
     z.object({
       node: z.string(),
@@ -72,6 +76,8 @@ export interface NodeStatus {
   recentTraffic?: RecentTraffic
   region?: string | undefined
   hub?: boolean | undefined
+  addressTag?: string
+  addressProblem?: AddressProblem | undefined
   contradiction?: Contradiction | undefined
   cosignature?: string | undefined
   isBorrowing?: boolean | undefined
@@ -161,7 +167,15 @@ export class HeartbeatSender {
     await removal.note(false)
     this.#everyMs = learned.everyMs ?? EVERY_MS
     await this.#options.learn(learned)
-    const { cosign: _, clientTag: _tag, everyMs: _pause, logNumber: _number, peers, ...lasting } = learned
+    const {
+      address: _address,
+      cosign: _,
+      clientTag: _tag,
+      everyMs: _pause,
+      logNumber: _number,
+      peers,
+      ...lasting
+    } = learned
     await this.#remember(JSON.stringify({ peers, ...lasting }))
   }
 

@@ -3,6 +3,7 @@
  * early as with one way, and the other ways are tried in the background. Only a node that knows no way yet waits for that search.
  */
 import type { Socket } from 'node:net'
+import { isDeepStrictEqual } from 'node:util'
 import type { buildConnector } from 'undici'
 import { type ANY_KEY, type PinnedOptions, pinned } from '../../protocol/contract/trust/pinned.js'
 import { type Tunnels, tunnelsTo } from '../../protocol/http/tunnel/tunnels.js'
@@ -11,9 +12,11 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { parseProxy } from '../../protocol/runtime/outbound/proxy.js'
 import { openTcp } from '../../protocol/runtime/outbound/sockets.js'
 import { firstWay } from './first-way.js'
-import { isSameWay, NoWayError, type Way, waysTo } from './ways.js'
+import { addressOf, isSameWay, NoWayError, type Way, waysTo } from './ways.js'
 
 export interface KnownWays {
+  /** The origins of the primary's ports for nodes, the best one first. Default: the link's own. */
+  ports?: readonly string[]
   /** The primary's addresses for clients. */
   tunnels: readonly string[]
   /** The way that worked last. */
@@ -29,8 +32,8 @@ export interface WayFinderOptions {
 type Pin = string | typeof ANY_KEY
 
 const SEARCH_AGAIN_MS = 5_000
-/** A node in a tunnel tries the port for nodes again after this time, which doubles with each try, since the port may have been down. */
-const FIRST_LOOK_BACK_MS = 60_000
+/** A node in a tunnel, or at a former address, tries the better ways again after the first time, which doubles up to the second. */
+const [FIRST_LOOK_BACK_MS, LONGEST_LOOK_BACK_MS] = [60_000, 3_600_000]
 
 export class WayFinder {
   readonly #settings: ConnectionSettings
@@ -42,7 +45,7 @@ export class WayFinder {
   #searchedMs = Number.NEGATIVE_INFINITY
   #lookBackMs = FIRST_LOOK_BACK_MS
   #isClosed = false
-  /** Called when `known` has changed. */
+  /** Called when another way than before has worked. */
   onLearned: () => void = () => undefined
   /** Called when a search has failed for other reasons than the one before. */
   onFailure: (failure: NoWayError) => void = () => undefined
@@ -66,10 +69,13 @@ export class WayFinder {
     return this.#failure
   }
 
-  learn(tunnels: readonly string[]): void {
-    if (tunnels.join(' ') === this.#known.tunnels.join(' ')) return
-    this.#known = { ...this.#known, tunnels }
-    this.onLearned()
+  /** Replaces the addresses. New ones are tried at the next opportunity. */
+  learn(addresses: Omit<KnownWays, 'way'>): void {
+    const known = { ...this.#known, ...addresses }
+    if (isDeepStrictEqual(known, this.#known)) return
+    this.#known = known
+    this.#searchedMs = Number.NEGATIVE_INFINITY
+    this.#lookBackMs = FIRST_LOOK_BACK_MS / 2
   }
 
   /** Like `pinned`. */
@@ -86,7 +92,7 @@ export class WayFinder {
   /** A connector that takes only this way. */
   connectorOn(way: Way, port: URL, pin: Pin, options: PinnedOptions = {}): buildConnector.connector {
     const { tunnel, isProxied } = way
-    const throughProxy = (signal: AbortSignal) => openTcp(port, this.#proxyOf(way), signal)
+    const throughProxy = (signal: AbortSignal) => openTcp(new URL(way.port ?? port), this.#proxyOf(way), signal)
     const inTunnel = (url: string) => async (signal: AbortSignal) => this.#tunnelsTo(url, way).open(signal)
     return pinned(pin, {
       ...options,
@@ -96,10 +102,14 @@ export class WayFinder {
 
   /** The way that worked last comes first. An address that the primary has stopped naming still counts while it works. */
   waysTo(port: URL): Way[] {
-    const { tunnels, way } = this.#known
-    const isNamed = way?.tunnel === undefined || tunnels.includes(way.tunnel)
-    const all = waysTo(port, isNamed ? tunnels : [...tunnels, way.tunnel ?? ''], this.#settings)
-    return all.toSorted((a, b) => Number(isSameWay(b, way)) - Number(isSameWay(a, way)))
+    const { way } = this.#known
+    return this.#bestFirst(port).toSorted((a, b) => Number(isSameWay(b, way)) - Number(isSameWay(a, way)))
+  }
+
+  #bestFirst(port: URL): Way[] {
+    const { ports = [port.origin], tunnels, way } = this.#known
+    const plus = (all: readonly string[], used: string | undefined) => [...new Set(used ? [...all, used] : all)]
+    return waysTo(port, plus(tunnels, way?.tunnel), this.#settings, plus(ports, way?.port))
   }
 
   /** Tries all ways now, and takes the one that works. Throws `NoWayError`. */
@@ -130,7 +140,7 @@ export class WayFinder {
     try {
       const socket = await this.#socketOn(way, port, pin, options)
       this.#failure = undefined
-      if (way.tunnel !== undefined) this.#lookBack(ways, port, pin)
+      this.lookBack(port, pin)
       return socket
     } catch (error) {
       if (ways.length === 1) this.#fail(new NoWayError(port.origin, [{ way, error }]))
@@ -139,12 +149,18 @@ export class WayFinder {
     }
   }
 
-  #lookBack(ways: Way[], port: URL, pin: string): void {
-    const shorter = ways.filter(({ tunnel }) => tunnel === undefined)
-    if (shorter.length === 0 || !this.#isDue(this.#lookBackMs)) return
+  /** Tries the addresses that are better than the one in use, in the background, if that is due. */
+  lookBack(port: URL, pin: string): void {
+    const { way: used } = this.#known
+    if (!used || !this.#isDue(this.#lookBackMs)) return
+    const ways = this.#bestFirst(port)
+    const addresses = ways.map((way) => addressOf(way, port.origin))
+    const rankOf = (way: Way) => addresses.indexOf(addressOf(way, port.origin))
+    const better = ways.filter((way) => rankOf(way) < rankOf(used))
+    if (better.length === 0) return
     this.#searchedMs = this.#nowMs()
-    this.#lookBackMs *= 2
-    this.#firstAmong(shorter, port, pin, {}).then(
+    this.#lookBackMs = Math.min(2 * this.#lookBackMs, LONGEST_LOOK_BACK_MS)
+    this.#firstAmong(better, port, pin, {}).then(
       ({ result }) => result.destroy(),
       () => undefined,
     )
@@ -160,8 +176,10 @@ export class WayFinder {
     try {
       return await search
     } catch (error) {
-      if (error instanceof NoWayError) this.#fail(error)
-      throw error
+      if (!(error instanceof NoWayError)) throw error
+      const failure = new NoWayError(port.origin, error.failed, this.#known.ports?.[0])
+      this.#fail(failure)
+      throw failure
     } finally {
       this.#search = undefined
       this.#searchedMs = this.#nowMs()
@@ -186,7 +204,8 @@ export class WayFinder {
     if (isNew && !this.#isClosed) this.onFailure(failure)
   }
 
-  #socketOn(way: Way, port: URL, pin: string, options: PinnedOptions): Promise<Socket> {
+  #socketOn(way: Way, own: URL, pin: string, options: PinnedOptions): Promise<Socket> {
+    const port = new URL(way.port ?? own)
     const target = {
       host: port.host,
       hostname: port.hostname.replace(/^\[|\]$/g, ''),

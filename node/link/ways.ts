@@ -9,6 +9,8 @@ import { bareHost, proxyExceptions } from '../../protocol/runtime/outbound/no-pr
 export const waySchema = z.object({
   /** The primary's address for clients, at which tunnels are opened. Absent: the way leads to its port for nodes. */
   tunnel: z.url().optional(),
+  /** The primary's port for nodes, if that is another one than the link's own, at which the node has joined. */
+  port: z.url().optional(),
   isProxied: z.boolean(),
 })
 export type Way = z.infer<typeof waySchema>
@@ -20,28 +22,44 @@ const MOST_NAMED = 2
 /** A proxy would take these for its own machine. */
 const isThisMachine = proxyExceptions(['localhost', '127.0.0.0/8', '::1'])
 
-/** `port`: the primary's port for nodes. `known`: its addresses for clients, as far as it has told them. */
-export function waysTo(port: URL, known: readonly string[], settings: ConnectionSettings): Way[] {
+/** `port`: the link's own port for nodes. `known`: the primary's addresses for clients. `ports`: all ports for nodes, the best one first. */
+export function waysTo(
+  port: URL,
+  known: readonly string[],
+  settings: ConnectionSettings,
+  ports: readonly string[] = [port.origin],
+): Way[] {
   const { kind, proxy, noProxy = [], tunnelUrl } = settings
-  if (kind === 'direct') return [DIRECT]
-  const tunnels = tunnelUrl === undefined ? (known.length > 0 ? known : guessedTunnels(port)) : [tunnelUrl]
-  const plain = [...(kind === 'tunnel' ? [] : [DIRECT]), ...tunnels.map((tunnel) => ({ tunnel, isProxied: false }))]
+  const direct = ports.map((one): Way => (one === port.origin ? DIRECT : { ...DIRECT, port: one }))
+  if (kind === 'direct') return direct
+  // The known tunnels may be older than a new port that a setting names.
+  const guessed = known.length === 0 ? ports : ports.slice(0, 1).filter((one) => one !== port.origin)
+  const tunnels = tunnelUrl === undefined ? [...new Set([...known, ...guessed.flatMap(guessedTunnels)])] : [tunnelUrl]
+  const plain = [...(kind === 'tunnel' ? [] : direct), ...tunnels.map((tunnel) => ({ tunnel, isProxied: false }))]
   const proxied = (way: Way): Way => ({ ...way, isProxied: true })
   if (kind === 'proxy') return plain.map(proxied)
-  const needsProxy = ({ tunnel = port.href }: Way) =>
-    proxy !== undefined && !isThisMachine(new URL(tunnel)) && !proxyExceptions(noProxy)(new URL(tunnel))
+  const needsProxy = (way: Way) => {
+    const url = new URL(addressOf(way, port.origin))
+    return proxy !== undefined && !isThisMachine(url) && !proxyExceptions(noProxy)(url)
+  }
   const asSet = plain.map((way) => (needsProxy(way) ? proxied(way) : way))
   // Earlier versions ignored HTTPS_PROXY, so a machine may have one that does not lead to the primary.
   return kind === 'auto' ? [...asSet, ...plain.filter(needsProxy)] : asSet
 }
 
 /** An old join token and CAIRN_FLEET_URL name only the port for nodes. Clients usually reach the primary under the same name. */
-function guessedTunnels(port: URL): string[] {
+function guessedTunnels(origin: string): string[] {
+  const port = new URL(origin)
   return isThisMachine(port) || isIP(bareHost(port.hostname)) !== 0 ? [] : [`https://${port.hostname}`]
 }
 
+/** Where a way leads. `port`: the link's own port for nodes. */
+export function addressOf(way: Way, port: string): string {
+  return way.tunnel ?? way.port ?? port
+}
+
 export function isSameWay(a: Way, b: Way | undefined): boolean {
-  return a.tunnel === b?.tunnel && a.isProxied === b?.isProxied
+  return a.tunnel === b?.tunnel && a.port === b?.port && a.isProxied === b?.isProxied
 }
 
 export function wayName({ tunnel, isProxied }: Way): string {
@@ -51,7 +69,7 @@ export function wayName({ tunnel, isProxied }: Way): string {
 
 /** The sentence for a way that works. `port`: the address of the port for nodes. */
 export function workingText(way: Way, port: string): string {
-  return `The primary answers at ${way.tunnel ?? port}${mannerOf(way)}`
+  return `The primary answers at ${addressOf(way, port)}${mannerOf(way)}`
 }
 
 export interface FailedWay {
@@ -65,14 +83,18 @@ export class NoWayError extends RegistryError {
   /** The most telling failure. */
   readonly first: FailedWay & WayFault
 
-  constructor(port: string, failed: readonly FailedWay[]) {
+  /** `best`: the port for nodes that should work. A former one may belong to another server by now, which tells nothing. */
+  constructor(port: string, failed: readonly FailedWay[], best = port) {
+    const lesser = (way: Way) => Number(way.tunnel === undefined && addressOf(way, port) !== best)
     const faults = failed.map((one) => ({ ...one, ...wayFaultOf(one.error) }))
-    faults.sort((a, b) => expectedness(a.way) - expectedness(b.way) || rankOf(a) - rankOf(b))
+    faults.sort(
+      (a, b) => expectedness(a.way) - expectedness(b.way) || lesser(a.way) - lesser(b.way) || rankOf(a) - rankOf(b),
+    )
     const [first = NO_TUNNEL_URL, ...others] = faults
     const also = others
       .slice(0, MOST_NAMED)
-      .map(({ way, detail }) => `. Nor at ${way.tunnel ?? port}${mannerOf(way)} (${detail})`)
-    const text = `The primary at ${first.way.tunnel ?? port} cannot be reached${mannerOf(first.way)} (${first.detail})`
+      .map(({ way, detail }) => `. Nor at ${addressOf(way, port)}${mannerOf(way)} (${detail})`)
+    const text = `The primary at ${addressOf(first.way, port)} cannot be reached${mannerOf(first.way)} (${first.detail})`
     super('unavailable', text + also.join(''), { code: 'cut_off', manualPage: 'nodes/networks' })
     this.failed = failed
     this.first = first

@@ -21,6 +21,7 @@ import { saveKnownWays } from '../link/known-ways.js'
 import { PrimaryLink } from '../link/link.js'
 import { WayFinder } from '../link/way-finder.js'
 import { privateKeyOf, seedOf } from '../mesh/key.js'
+import { addressesToJoin } from './given-addresses.js'
 import { unreachableError } from './unreachable.js'
 
 /** More than an identity needs. */
@@ -37,7 +38,7 @@ export const identitySchema = z.object({
   fleet: z.string(),
   /** base64url, 32 bytes. */
   logKey: z.string().length(43),
-  /** The primary's address and the hash of its TLS key. */
+  /** The address at which the node has joined, and the hash of the primary's TLS key. */
   url: z.string(),
   pin: z.string(),
   certificate: z.string(),
@@ -60,6 +61,7 @@ export async function identity(
   name: string | undefined,
   sharedJoin?: SharedJoin,
   connection?: ConnectionSettings,
+  fleetUrl?: string,
 ): Promise<NodeIdentity> {
   const text = await readFile(join(dir, IDENTITY_FILE), 'utf8').catch(() => undefined)
   if (text !== undefined) return complete(identitySchema.parse(JSON.parse(text)))
@@ -69,7 +71,7 @@ export async function identity(
       'invalid',
       'This node has not joined a fleet: start it once with --join <token> (made by `cairn node create`)',
     )
-  return complete(await joinFleet(dir, way, name, connection))
+  return complete(await joinFleet(dir, way, name, connection, fleetUrl))
 }
 
 /** Joins again with the same key, after the primary has taken this node for gone (primary/fleet/self-joined.ts). */
@@ -113,6 +115,7 @@ async function joinFleet(
   way: string | SharedJoin,
   name: string | undefined,
   connection?: ConnectionSettings,
+  fleetUrl?: string,
 ): Promise<StoredIdentity> {
   const { privateKey } = generateKeyPairSync('ed25519')
   const publicKey = rawPublicKey(createPublicKey(privateKey))
@@ -124,7 +127,7 @@ async function joinFleet(
       'unavailable',
       `There is no room on the disk for this node's data, or nothing can be written there`,
     )
-  const ways = new WayFinder({ settings: connection, known: { tunnels: token.tunnels ?? [] } })
+  const ways = new WayFinder({ settings: connection, known: addressesToJoin(token, fleetUrl) })
   const link = new PrimaryLink({ url: token.url, pin: token.tlsPin, identity: undefined, now: Date.now, ways })
   try {
     const reply = await askToJoin(link, publicKey, name ?? token.node, token.secret)

@@ -2,25 +2,31 @@
 import type { NodeSettings } from '../../protocol/process/settings.js'
 import { ifRefused } from '../disk/disk-refusal.js'
 import { PrimaryLink } from '../link/link.js'
+import { PrimaryAddresses } from '../link/primary-addresses.js'
 import type { WayFinder } from '../link/way-finder.js'
+import { givenAddresses } from './given-addresses.js'
 import { identity, type NodeIdentity, saveIdentity } from './identity.js'
 import { type CertificateRenewalParts, renewed } from './renewal.js'
 
 export class OwnIdentity {
+  readonly primaryAddresses: PrimaryAddresses
   readonly #dir: string
   #current: NodeIdentity
   #isSaved = true
   /** The circumstances under which the certificate was last found good. Its signature need not be verified at every heartbeat. */
   #checked = ''
 
-  private constructor(dir: string, current: NodeIdentity) {
+  private constructor(dir: string, current: NodeIdentity, primaryAddresses: PrimaryAddresses) {
+    this.primaryAddresses = primaryAddresses
     this.#dir = dir
     this.#current = current
   }
 
   /** Joins the fleet if the node has no identity yet. */
-  static async open({ data, join, name, sharedJoin, connection }: NodeSettings): Promise<OwnIdentity> {
-    return new OwnIdentity(data, await identity(data, join, name, sharedJoin, connection))
+  static async open(settings: NodeSettings): Promise<OwnIdentity> {
+    const { data, join, name, sharedJoin, connection, fleetUrl } = settings
+    const self = await identity(data, join, name, sharedJoin, connection, fleetUrl)
+    return new OwnIdentity(data, self, await PrimaryAddresses.open(data, givenAddresses(settings, self)))
   }
 
   get current(): NodeIdentity {

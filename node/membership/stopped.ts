@@ -17,8 +17,10 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { checkWays } from '../link/check-ways.js'
 import { readKnownWays } from '../link/known-ways.js'
 import { PrimaryLink, TIME_PATH } from '../link/link.js'
+import { PrimaryAddresses } from '../link/primary-addresses.js'
 import { type KnownWays, WayFinder } from '../link/way-finder.js'
 import { NoWayError } from '../link/ways.js'
+import { addressesToJoin, givenAddresses, OTHER_FLEET } from './given-addresses.js'
 import { identitySchema } from './identity.js'
 
 interface PrimaryAddress {
@@ -46,6 +48,8 @@ export function stoppedNodeChecks(settings: NodeSettings): DoctorChecks {
 function unknownAddress(remedy: string): (error: unknown) => Diagnosis[] {
   return (error) => {
     const cause = error instanceof Error && error.cause
+    if (error instanceof RegistryError && error.code === OTHER_FLEET)
+      return [failure(error.message, 'Remove CAIRN_JOIN')]
     return cause instanceof NoWayError ? [failure(cause.message, cause.remedy)] : failedWith(remedy)(error)
   }
 }
@@ -57,11 +61,12 @@ async function primaryOf(settings: NodeSettings): Promise<PrimaryAddress> {
   if (text !== undefined) {
     const known = identitySchema.safeParse(jsonIn(text)).data
     if (!known) throw new RegistryError('corrupt', `${path} is damaged`)
-    return { url: known.url, pin: known.pin, hasJoined: true, known: await readKnownWays(settings) }
+    const addresses = await PrimaryAddresses.open(data, givenAddresses(settings, known))
+    return { url: known.url, pin: known.pin, hasJoined: true, known: await readKnownWays(data, addresses) }
   }
   if (token !== undefined) {
-    const { url, tlsPin, tunnels = [] } = parseJoinToken(token)
-    return { url, pin: tlsPin, hasJoined: false, known: { tunnels } }
+    const parsed = parseJoinToken(token)
+    return { url: parsed.url, pin: parsed.tlsPin, hasJoined: false, known: addressesToJoin(parsed, settings.fleetUrl) }
   }
   if (!sharedJoin) throw new RegistryError('invalid', 'This node has not joined a fleet')
   const { primaryKeys } = await import('./primary-keys.js')

@@ -22,6 +22,7 @@ import {
   timeSpan,
   warning,
 } from '../../protocol/process/doctor/examine.js'
+import { addressFinding } from '../../protocol/process/doctor/moved-primary.js'
 import { CONTRADICTION } from '../../protocol/process/doctor/node-health.js'
 import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
@@ -47,7 +48,12 @@ export async function checkNodes({ nodes: members, version }: MemberParts): Prom
   const nodes = await members.list()
   const online = nodes.filter(({ state }) => state === 'online')
   const problems = nodes.flatMap((node) =>
-    [problemOf(node, online) ?? [], syncProblemsOf(node), upgradeOf(node, version) ?? []].flat(),
+    [
+      problemOf(node, online) ?? [],
+      addressProblemOf(node) ?? [],
+      syncProblemsOf(node),
+      upgradeOf(node, version) ?? [],
+    ].flat(),
   )
   return orOk(
     problems,
@@ -113,6 +119,11 @@ function problemOf(node: NodeView, online: readonly NodeView[]): Diagnosis | und
   const counts = neighbours ?? { known: others(), connected: peers, relayed: 0 }
   const other = online.find((one) => one.id === neighbours?.undialled?.node)?.name
   return hubProblem(name, counts, page) ?? neighbourProblem(name, site, counts, page, other)
+}
+
+function addressProblemOf({ id, name, state, heartbeat }: NodeView): Diagnosis | undefined {
+  const problem = state === 'online' ? heartbeat?.addressProblem : undefined
+  return problem && addressFinding(`Node ${name || id}`, problem, `/admin/nodes/${id}`)
 }
 
 function syncProblemsOf({ id, name, state, heartbeat, unmatchedGlobs }: NodeView): Diagnosis[] {

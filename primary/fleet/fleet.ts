@@ -6,7 +6,7 @@
  *     GET  keys                                            -> {logKey, tlsPin, proof}: self-joined.ts
  *     POST join          {secret, name, peer, publicKey}   -> {node, certificate, fleet, logKey, successions}
  *     POST renew                                           -> {certificate}
- *     POST heartbeat     {position, addresses, cache, …}   -> {peers?, peersTag, everyMs, policies, cosign?, …}
+ *     POST heartbeat     {position, addresses, cache, …}   -> {address?, peers?, everyMs, policies, cosign?, …}
  *     GET  client, client/{digest}                         -> the offer of the small client (wire/client-offer.ts), and a package
  *     GET  feed?hub                                        -> frames without end; hub: the node passes notices on to others
  *     GET  log?after&limit                                 -> frames: entries, then a checkpoint that covers them
@@ -43,12 +43,14 @@ import type { Digest } from '../../protocol/contract/records/files.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import type { Principal } from '../../protocol/contract/records/principal.js'
 import { peerIdOf } from '../../protocol/contract/trust/peer-id.js'
+import type { SignedJson } from '../../protocol/contract/trust/signed.js'
 import type { AddressBook } from '../../protocol/contract/wire/address-book.js'
 import { MAX_QUESTIONS_BYTES } from '../../protocol/contract/wire/borrowed-rows.js'
 import { capabilityOf } from '../../protocol/contract/wire/capability.js'
 import { decodeHoldings, MAX_ANSWER_BYTES } from '../../protocol/contract/wire/holdings.js'
 import { type LockQuestion, lockReportShape, MAX_REPORT_BYTES } from '../../protocol/contract/wire/lock-survey.js'
 import { baseAskShape, patchAskShape } from '../../protocol/contract/wire/patch.js'
+import { addressTag } from '../../protocol/contract/wire/primary-address.js'
 import { decodeRangeAsk } from '../../protocol/contract/wire/range.js'
 import { decodeBundleAsk, decodePieceAnswer } from '../../protocol/contract/wire/swarm.js'
 import { policyFor } from '../../protocol/contract/wire/sync-policy.js'
@@ -106,6 +108,8 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   lockSurveys: LockSurveys
   members: FleetMembers
   addressBook: () => Promise<AddressBook>
+  /** Where nodes reach this primary. */
+  address: () => SignedJson
   /** undefined: every node needs a join token. */
   selfJoined?: Pick<SelfJoinedNodes, 'keys' | 'admit'> | undefined
   clientPackages: ClientPackages
@@ -348,13 +352,15 @@ export class Fleet {
   async #heartbeat(node: NodeRecord, request: HttpRequest): Promise<Reply> {
     const { members, witnesses, metadata } = this.#options
     const status = await readJson(request, heartbeatSchema, MAX_HEARTBEAT_BYTES)
-    const { cosignature, peersTag: knownTag, ...told } = this.#substantiated(status)
+    const { cosignature, peersTag: knownTag, addressTag: knownAddress, ...told } = this.#substantiated(status)
     if (cosignature !== undefined) witnesses.receive(node, cosignature)
     await members.heartbeat(node, told, { remote: request.remote })
     const peers = await members.peers(node.id, status)
     const { policies, syncRequestedAt } = await members.syncOrders(node.id)
     const peersTag = sha256(JSON.stringify(peers)).slice(0, 32)
+    const address = this.#options.address()
     return json({
+      address: knownAddress === undefined || knownAddress === addressTag(address) ? undefined : address,
       peers: peersTag === knownTag ? undefined : peers,
       peersTag,
       clientTag: this.#options.clientPackages.known()?.sha256.slice(0, 16),

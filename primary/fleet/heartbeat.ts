@@ -6,6 +6,7 @@ import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
 import { recentTrafficSchema } from '../../protocol/contract/wire/node-traffic.js'
 import { type SyncPolicy, syncShortageSchema } from '../../protocol/contract/wire/sync-policy.js'
 import { neighboursSchema } from '../../protocol/process/doctor/connections.js'
+import { addressProblemSchema } from '../../protocol/process/doctor/moved-primary.js'
 import { TRAFFIC_SOURCES } from '../../protocol/process/observe/traffic.js'
 import { LONGEST_REFUSED_NAME, STOPPING } from '../../protocol/registry/rules/refusal-tally.js'
 
@@ -73,6 +74,10 @@ export const heartbeatSchema = z.object({
   start: z.string().max(64).optional(),
   /** The tag of the list of peers that the node has. Older nodes send none, and always get the list. */
   peersTag: z.string().max(64).optional(),
+  /** The tag of the primary's address that the node has (wire/primary-address.ts). Older nodes send none, and get no address. */
+  addressTag: z.string().max(64).optional(),
+  /** Set while the node reaches the primary only at another address than it should. */
+  addressProblem: addressProblemSchema.optional().catch(undefined),
   /** Set when the node has found a contradiction in the signed log, and rejects it since. */
   contradiction: contradictionShape.optional(),
   /** The node's signature on the checkpoint that the last reply proposed (witnesses.ts). */

@@ -20,7 +20,7 @@ import type { OpenRepositories } from '../packages/repositories/open.js'
 import type { PrimaryUpstreams } from '../packages/upstream/open.js'
 import type { AccessControl } from '../people/open.js'
 import type { PrimaryStorage } from '../storage/open.js'
-import { fleetAddress } from './address.js'
+import { fleetAddress, signedAddressOf } from './address.js'
 import { addressBookOf } from './address-book.js'
 import { type BlobCopies, copiesOf } from './copies.js'
 import { Fleet } from './fleet.js'
@@ -153,6 +153,9 @@ export async function openFleet(
     blobs: upstreams.blobs,
     signer,
     members: nodes,
+    address: signedAddressOf(signing.publicKeys.fleet, primary, () =>
+      signing.lasting(new Date(clock.dateMs() + CERTIFICATE_SECONDS * 1000)),
+    ),
     addressBook,
     clientPackages,
     selfJoined,

@@ -1,5 +1,5 @@
 /** The IP addresses of this machine, which may lack IPv4 or IPv6, and what follows from them for listening. */
-import { isIPv4, isIPv6 } from 'node:net'
+import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { isLinkLocal, isLoopback, isWildcard } from './address.js'
 
@@ -31,4 +31,9 @@ export function listeningHost(host: string, own: readonly string[] = ownAddresse
 /** The address at which programs on this machine reach a server that listens on `host`. */
 export function localHost(host: string): string {
   return listeningHost(isWildcard(host) ? '127.0.0.1' : host)
+}
+
+/** True if the machine reaches no other one by this version of IP. */
+export function lacksFamily(family: 4 | 6): boolean {
+  return !ownAddresses().some((own) => isIP(own) === family && isRoutable(own))
 }

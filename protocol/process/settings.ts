@@ -193,8 +193,10 @@ export interface ConnectionSettings {
 export interface NodeSettings extends PartSettings {
   /** The node's name in the fleet; undefined: the name that its join token was made for. */
   name: string | undefined
-  /** Join token. Required until the node has an identity in `data`, ignored afterwards. */
+  /** Join token. Required until the node has an identity in `data`; afterwards only its addresses count. */
   join: string | undefined
+  /** Host, or host and port, at which this node should reach the primary's TLS port. */
+  fleetUrl?: string | undefined
   /** Used instead of a join token if there is none. */
   sharedJoin?: SharedJoin | undefined
   /** Default: `auto`, without a proxy. */

@@ -70,6 +70,8 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
     const old = await lan.plugIn(
       'echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6; ip address add 10.0.0.12/24 dev eth0',
     )
+    const unjoined = await on(old, `${SECRET} cairn doctor --for node --fleet-url 2001:db8::1 || true`)
+    assert.match(unjoined, /the address needs IPv6, which this machine lacks/)
     await on(old, `${SECRET} start node --name old --fleet-url 10.0.0.1 --host :: --site lisbon`)
     await lan.until(old, 'curl http://10.0.0.12:8081/health', 'no_ipv6')
     assert.match(

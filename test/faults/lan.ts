@@ -62,6 +62,8 @@ export class Lan {
     const [file, path] = [join(this.dir, name), `/repository/files/${name}`]
     await writeFile(file, randomBytes(FILE_BYTES))
     await this.administer(`curl -H "Authorization: Bearer $CAIRN_TOKEN" -T ${file} "$CAIRN_URL${path}"`)
+    const { number } = JSON.parse(await this.administer('curl "$CAIRN_URL/health"')) as { number: number }
+    for (const url of urls) await this.until(client, `curl ${url}/health`, `"number":${number},`)
     const before = await this.#sentBytes()
     for (const url of urls) await this.until(client, `curl ${url}${path} | cmp - ${file} && echo same`, 'same')
     return Math.round(((await this.#sentBytes()) - before) / FILE_BYTES)

@@ -62,7 +62,7 @@ ${
           const value = filledValue(form, name)
           return value === undefined ? [] : [` --${name} ${command`${value}`}`]
         })
-        const line = `cairn node --join ${made.join_token}${options.join('')} --host 0.0.0.0`
+        const line = `cairn node --join ${made.join_token}${options.join('')} --host ::`
         const until = isLasting ? html`One node can join with it until` : html`Nodes can join with it until`
         return {
           title: 'Join a node',

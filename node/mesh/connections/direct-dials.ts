@@ -1,7 +1,7 @@
 /** Dials a peer at one of its addresses after the other, and remembers for the doctor why each of them failed. */
-import { isIP } from 'node:net'
+import { isIPv4, isIPv6 } from 'node:net'
 import { isLoopback } from '../../../protocol/http/address.js'
-import { isRoutable, ownAddresses } from '../../../protocol/http/own-addresses.js'
+import { lacksFamily } from '../../../protocol/http/own-addresses.js'
 import type { DialCause, FailedDial } from '../../../protocol/process/doctor/dial-failures.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { lru } from '../../../protocol/runtime/lru.js'
@@ -59,7 +59,6 @@ function causeOf(error: unknown, { host }: TcpAddress): DialCause {
 }
 
 function missingFamily(host: string): DialCause | undefined {
-  const family = isIP(host)
-  if (family === 0 || ownAddresses().some((own) => isIP(own) === family && isRoutable(own))) return undefined
-  return family === 4 ? 'no_ipv4' : 'no_ipv6'
+  if (isIPv4(host) && lacksFamily(4)) return 'no_ipv4'
+  return isIPv6(host) && lacksFamily(6) ? 'no_ipv6' : undefined
 }

@@ -1,11 +1,15 @@
 /** Why a way from a node to its primary does not work, and what helps. The sentences of the table name no address, so /health may show them. */
+import { isIPv4, isIPv6 } from 'node:net'
 import { HandshakeTimeoutError, WrongKeyError } from '../../contract/trust/pinned.js'
+import { isLoopback } from '../../http/address.js'
+import { lacksFamily } from '../../http/own-addresses.js'
 import { NoTunnelError } from '../../http/tunnel/outer-connection.js'
 import { ProxyError } from '../../runtime/outbound/proxy.js'
 import { isUnknownAuthority } from '../../runtime/outbound/sockets.js'
 import { reasonOf } from './examine.js'
 
 const SET_PROXY = 'If this network has a proxy, set HTTPS_PROXY to its http address'
+const MOVED = 'If the primary has moved, set CAIRN_FLEET_URL at this node to its new address'
 
 /** If several ways fail, the fault that comes first here is taken for the real cause. */
 export const WAY_FAULTS = {
@@ -37,8 +41,7 @@ export const WAY_FAULTS = {
   },
   wrong_key: {
     text: "The server that answers does not hold the primary's key",
-    remedy:
-      "Check that the address is this fleet's primary, and that no proxy ends TLS before it. If one does, name the primary's https address in CAIRN_PUBLIC_URLS at the primary, or in CAIRN_TUNNEL_URL at the node",
+    remedy: `Check that the address is this fleet's primary, and that no proxy ends TLS before it. If one does, name the primary's https address in CAIRN_PUBLIC_URLS at the primary, or in CAIRN_TUNNEL_URL at the node. ${MOVED}`,
   },
   proxy_silent: {
     text: 'The proxy cannot be reached, or does not answer',
@@ -55,11 +58,19 @@ export const WAY_FAULTS = {
   },
   closed: {
     text: "The primary's port cannot be reached",
-    remedy: `Check that the primary runs and that the port is open. ${SET_PROXY}`,
+    remedy: `Check that the primary runs and that the port is open. ${SET_PROXY}. ${MOVED}`,
+  },
+  closed_ipv6: {
+    text: "The primary's port refuses connections over IPv6",
+    remedy: `Check that the primary runs, and listens on IPv6 with CAIRN_HOST=::. ${MOVED}`,
+  },
+  no_family: {
+    text: "This machine and the primary's address have no version of IP in common",
+    remedy: `Give the primary an address of this machine's version, and name it in CAIRN_FLEET_URL. ${SET_PROXY}`,
   },
   dns: {
     text: "The primary's name is not found in DNS",
-    remedy: `Check the name, and this machine's name servers. ${SET_PROXY}`,
+    remedy: `Check the name, and this machine's name servers. ${SET_PROXY}. ${MOVED}`,
   },
 } as const
 
@@ -87,11 +98,26 @@ export function wayFaultOf(error: unknown): WayFault {
   if (isUnknownAuthority(error))
     return { kind: 'authority', detail: `the certificate is from an authority that is not trusted here (${code})` }
   if (/CERT/.test(code)) return { kind: 'certificate', detail: `the certificate is not valid (${code})` }
-  if (/^(ENOTFOUND|EAI_)/.test(code)) return { kind: 'dns', detail: `the name is not found in DNS (${code})` }
+  if (/^(ENOTFOUND|EAI_)/.test(code)) {
+    const orOnly4 = lacksFamily(4) && !lacksFamily(6) ? ', or has no IPv6 address, which this machine needs' : ''
+    return { kind: 'dns', detail: `the name is not found in DNS (${code})${orOnly4}` }
+  }
   if (/^(ERR_SSL|EPROTO)/.test(code))
     return { kind: 'wrong_key', detail: `the server does not speak the primary's TLS (${code})` }
   if (/^(ECONNRESET|EPIPE|UND_ERR)/.test(code)) return { kind: 'silent', detail: `the connection is cut (${code})` }
-  return { kind: 'closed', detail: `the port is closed or cannot be reached (${code})` }
+  return familyFault(error, code) ?? { kind: 'closed', detail: `the port is closed or cannot be reached (${code})` }
+}
+
+/** If a name has addresses of both families, the error names none of them. */
+function familyFault(error: unknown, code: string): WayFault | undefined {
+  const address = error instanceof Error && 'address' in error ? String(error.address) : ''
+  const family = isIPv4(address) ? 4 : isIPv6(address) ? 6 : undefined
+  if (family === undefined || isLoopback(address)) return undefined
+  if (lacksFamily(family) && !lacksFamily(family === 4 ? 6 : 4))
+    return { kind: 'no_family', detail: `the address needs IPv${family}, which this machine lacks` }
+  return family === 6 && code === 'ECONNREFUSED'
+    ? { kind: 'closed_ipv6', detail: 'the port refuses connections over IPv6' }
+    : undefined
 }
 
 export function isWayFaultKind(text: unknown): text is WayFaultKind {

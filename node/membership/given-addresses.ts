@@ -1,0 +1,46 @@
+/** What the settings of a node say about the address of its primary. They count at every start, not only when the node joins. */
+import type { PrimaryAddress } from '../../protocol/contract/wire/primary-address.js'
+import { bracketed } from '../../protocol/http/address.js'
+import type { NodeSettings } from '../../protocol/process/settings.js'
+import { type JoinToken, parseJoinToken } from '../../protocol/registry/access/join-token.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { GivenAddresses } from '../link/primary-addresses.js'
+import type { KnownWays } from '../link/way-finder.js'
+
+export const OTHER_FLEET = 'other_fleet'
+
+type AddressSettings = Pick<NodeSettings, 'join' | 'fleetUrl' | 'sharedJoin'>
+
+/** `primary`: the one that the node has joined. Throws `invalid` for a join token that is damaged, or of another fleet. */
+export function givenAddresses(
+  { join, fleetUrl, sharedJoin }: AddressSettings,
+  primary: { url: string; pin: string },
+): GivenAddresses {
+  return {
+    joined: primary.url,
+    setting: sharedJoin?.url ?? (fleetUrl && urlOf(fleetUrl, primary.url)),
+    token: join === undefined ? undefined : addressInToken(join, primary.pin),
+  }
+}
+
+/** The primary may have moved since it has made the token. */
+export function addressesToJoin({ url, tunnels = [] }: JoinToken, fleetUrl: string | undefined): KnownWays {
+  const ports = [...(fleetUrl ? [urlOf(fleetUrl, url)] : []), url].map((one) => new URL(one).origin)
+  return { ports: [...new Set(ports)], tunnels }
+}
+
+/** A host without a port has the same one as before. */
+function urlOf(setting: string, before: string): string {
+  const address = bracketed(setting.replace(/^https:\/\/|\/$/g, ''))
+  return `https://${/:\d+$/.test(address) ? address : `${address}:${new URL(before).port || 443}`}`
+}
+
+function addressInToken(text: string, pin: string): PrimaryAddress {
+  const { url, tlsPin, tunnels = [] } = parseJoinToken(text)
+  if (tlsPin === pin) return { url, tunnels: [...tunnels] }
+  throw new RegistryError(
+    'invalid',
+    `The join token is for another fleet, at ${url}, than the one that this node has joined. Start the node without the token, or with an empty data folder to change the fleet`,
+    { code: OTHER_FLEET, manualPage: 'operating/moving-the-primary' },
+  )
+}
