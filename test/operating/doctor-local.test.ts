@@ -194,7 +194,7 @@ describe('the doctor of a part that runs on this machine', () => {
     await untilDespiteErrors(async () => (await fetch(`http://127.0.0.1:${node.CAIRN_PORT}/ready`)).ok)
     await untilDespiteErrors(async () => (await examine(node)).findings.some(isSkewed))
     await stopAll()
-    finds(await examine(node), 'primary', 'warning', /does not answer/)
+    finds(await examine(node), 'primary', 'warning', /cannot be reached/)
   })
 
   it('reports a database whose keys are in another folder', async () => {
