@@ -65,7 +65,7 @@ async function oldYarnSources(ask: AskClient, machine: UserMachine, project: Che
       'yarn.lock': `"${name}@0.0.0":\n  version "0.0.0"\n  resolved "${absentTarball(source.address)}"\n`,
     }
     const folders = ['--cwd', SCRATCH, '--cache-folder', `${SCRATCH}/cache`]
-    const args = ['install', ...folders, '--non-interactive', '--ignore-scripts', '--network-timeout=5000']
+    const args = ['install', ...folders, '--non-interactive', '--ignore-scripts', '--network-timeout=20000']
     return { ...source, trial: { args, files, ...QUIET, absent: /Request failed \\?"404/ } }
   })
 }

@@ -27,6 +27,8 @@ interface ConnectedClient {
   client: Client
   project?: Record<string, string>
   install?: string
+  /** A file that names the repository at another address of the fleet, and what the check says of it. */
+  locked?: [file: string, text: (repository: string) => string, state: RegExp]
   /** Files of the project, or variables, that lead the client elsewhere. */
   override?: { files?: Record<string, string>; variables?: Record<string, string> }
 }
@@ -41,19 +43,32 @@ const NPMRC = { files: { '.npmrc': `registry=${OTHER}` } }
 const CLIENTS: ConnectedClient[] = [
   { name: 'npm', client: program('npm'), ...NPM, override: { files: { '.npmrc': `@team:registry=${OTHER}` } } },
   { name: 'pnpm', client: installed('pnpm', 'pnpm/bin/pnpm.cjs'), ...NPM, override: NPMRC },
-  { name: 'yarn', client: installed('Yarn 1', 'yarn/bin/yarn.js'), ...NPM, override: NPMRC },
+  {
+    name: 'yarn',
+    client: installed('Yarn 1', 'yarn/bin/yarn.js'),
+    ...NPM,
+    locked: ['yarn.lock', (at) => `a@1:\n  resolved "${at}/npm-all/a/-/a-1.tgz"`, /unusable: Yarn 1 .* port/],
+    override: NPMRC,
+  },
   { name: 'yarn', client: installed('Yarn 4', '@yarnpkg/cli-dist/bin/yarn.js'), ...NPM },
-  { name: 'bun', client: installed('Bun', '@oven/bun-linux-x64/bin/bun'), ...NPM },
+  {
+    name: 'bun',
+    client: installed('Bun', '@oven/bun-linux-x64/bin/bun'),
+    ...NPM,
+    locked: ['bun.lock', (at) => `"${at}/npm-all/a/-/a-1.tgz"`, /unusable: Bun sends no token/],
+  },
   {
     name: 'pip',
     client: ofPython('pip'),
     install: 'download hello',
+    locked: ['requirements.txt', (at) => `--index-url ${at}/pypi-all/simple/`, /unusable: pip has no token/],
     override: { variables: { PIP_INDEX_URL: OTHER } },
   },
   {
     name: 'uv',
     client: ofPython('uv'),
     install: 'pip install --target here hello',
+    locked: ['uv.lock', (at) => `source = { registry = "${at}/pypi-all/simple/" }`, /primary .* ok/],
     override: { files: { 'pyproject.toml': `[[tool.uv.index]]\nurl = "${OTHER}"\ndefault = true` } },
   },
   {
@@ -70,6 +85,7 @@ const CLIENTS: ConnectedClient[] = [
       'src/lib.rs': '',
     },
     install: 'fetch',
+    locked: ['Cargo.lock', (at) => `source = "sparse+${at}/cargo-all/"`, /unusable: `--locked` fails/],
     override: { variables: { CARGO_REGISTRIES_CARGO_ALL_INDEX: `sparse+${OTHER}` } },
   },
   {
@@ -122,7 +138,7 @@ describe('clients after cairn connect', () => {
     return made as { id: string; value: string }
   }
 
-  for (const { name, client, project, install, override } of CLIENTS)
+  for (const { name, client, project, install, locked, override } of CLIENTS)
     it(`${client.name} uses the node, and the check reports what it says`, missing(client), async () => {
       const home = await newHome(fleet.dir)
       const cwd = await newHome(fleet.dir)
@@ -155,6 +171,12 @@ describe('clients after cairn connect', () => {
       assert.equal(checked.code, 0, checked.output)
       assert.ok(!(connected.output + checked.output).includes(token))
       if (install) await succeeds(client, install.split(' '), { cwd, home, variables })
+      if (locked) {
+        const [file, text, state] = locked
+        await writeFiles(cwd, { [file]: text(`${fleet.primaryUrl}/repository`) })
+        const rows = (await cairn(['--check'])).output.split('\n')
+        assert.match(rows.find((row) => row.includes(`(${file})`)) ?? '', state)
+      }
       await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
       await fleet.settled()
       // The command's own token is valid, and must not count.

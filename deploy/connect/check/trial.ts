@@ -21,7 +21,7 @@ const FAILURES: readonly [RegExp, detail: string][] = [
   [/HTTP response to HTTPS client/, 'It insists on https, which the node lacks'],
   [/\bE?40[13]\b|unauthorized|token rejected|no token found|invalid authentication/i, REFUSED],
   [
-    /\bE(?:CONN|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH)|connection ?(?:refused|reset|closed|error)|(?:could not|couldn't|failed to|unable to) (?:connect|resolve (?:host|proxy))|timed out|timeout|no such host|dns error|unknown ?host|name or service|name resolution|unreachable|network connection|\bE?50[234]\b/i,
+    /\bE(?:CONN|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH)|connection ?(?:refused|reset|closed|error)|(?:could not|couldn't|failed to|unable to) (?:connect|resolve (?:host|proxy))|timed out|timeout|no such host|dns error|unknown ?host|name or service|name resolution|unreachable|network connection/i,
     'It cannot reach the node, although this command can; compare its proxy settings with HTTPS_PROXY and NO_PROXY',
   ],
 ]
@@ -44,6 +44,9 @@ export async function trialVerdict(
     const output = await ask(args, { ...question, mayFail: true })
     if (absent?.test(output)) return undefined
     const [, detail] = FAILURES.find(([pattern]) => pattern.test(output)) ?? []
+    // A node that is cut off, or whose upstream is down, may answer like that for a name that it does not know.
+    if (!detail && /\bE?50[234]\b/.test(output))
+      return { state: 'unknown', detail: 'The node, an upstream or a proxy has answered its own request with an error' }
     return detail
       ? { state: 'unusable', detail: (detail === REFUSED && whyRefused) || detail }
       : { state: 'unknown', detail: 'Its own request failed for an unknown reason' }
