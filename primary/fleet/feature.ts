@@ -17,6 +17,7 @@ import { observeFleet } from './metrics.js'
 import { nodeEndpoints } from './nodes.endpoints.js'
 import { type OpenFleetParts, openFleet } from './open.js'
 import { overviewEndpoint } from './overview.endpoints.js'
+import { orInTunnel } from './tunnels.js'
 
 async function open(parts: ProcessParts & OpenFleetParts) {
   const { pool, state: metadata, signer, signing, keys } = parts.storage
@@ -51,7 +52,10 @@ export const fleetFeature = feature({
     )
   },
   checks: (parts, { isThorough }) => ({
-    ports: () => (isThorough ? checkFleetAddress(parts.settings, parts.storage.keys.tls.pin) : []),
+    ports: async () => {
+      const [{ settings }, { pin }] = [parts, parts.storage.keys.tls]
+      return isThorough ? orInTunnel(await checkFleetAddress(settings, pin), settings, pin) : []
+    },
     nodes: () => checkNodes(parts),
   }),
   state: {

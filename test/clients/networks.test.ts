@@ -86,6 +86,12 @@ describe('a node that has nothing but outgoing https', {
       await transfersBothWays(company.gate, await joined(company.gate, variables, 'tunnel'))
     })
 
+  it("the primary's doctor is content with a closed port for nodes if the tunnel works", async () =>
+    assert.match(
+      await company.administer('doctor || true'),
+      /ok +ports +Nodes .* use a tunnel at https:..nginx.example/,
+    ))
+
   it('`cairn run` starts its own node behind the proxy', async () => {
     const key = await company.administer('node create builds --ephemeral')
     const variables = { ...proxy(INSPECTING_PROXY), ...trusting('company'), CAIRN_JOIN: key, CAIRN_TOKEN: token }

@@ -12,9 +12,10 @@ import { join } from 'node:path'
 import { after, before, describe, it, type TestContext } from 'node:test'
 import { request } from 'undici'
 import { packageRoot } from '../../deploy/root.js'
+import { startNode } from '../../node/main.js'
 import { readLog } from '../../primary/database/log/entries.js'
 import { decodeChange } from '../../protocol/contract/log/entry.js'
-import type { PrimarySettings } from '../../protocol/process/settings.js'
+import type { PrimarySettings, RunningPart } from '../../protocol/process/settings.js'
 import { missing, program } from '../clients/client.js'
 import { nodeAt, primaryAt, signIn, until, untilDespiteErrors } from '../support/fleet.js'
 import { heard } from '../support/heard.js'
@@ -47,6 +48,7 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
   let admin: string
   let primaries: readonly [Part, Part]
   let node: Part
+  let tunnelled: RunningPart | undefined
   const published: Published[] = []
 
   before(async () => {
@@ -79,9 +81,14 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     node = new Part('node', { ...(await nodeAt(dir, 0, join_token)), logLevel: heard?.level ?? 'error' })
     await mkdir(node.settings.data, { recursive: true })
     await node.start()
+    // The balancer sends the requests of each tunnel to both primaries in turn.
+    const other = (await api('POST', '/api/v1/edge-nodes', { name: 'node-2' })) as { join_token: string }
+    const connection = { kind: 'tunnel', tunnelUrl: url } as const
+    tunnelled = await startNode({ ...(await nodeAt(dir, 1, other.join_token)), connection }, { version: '0.0.0-test' })
   })
 
   after(async () => {
+    await tunnelled?.close()
     for (const part of [node, ...(primaries ?? [])]) {
       // A test that failed may have left a part paused.
       if (part && part.exit === undefined) process.kill(part.pid, 'SIGCONT')
@@ -186,6 +193,13 @@ describe('several primaries', { skip: s3Missing.skip || missing(haproxy).skip },
     t.diagnostic(`a request that waited at the paused primary got ${statuses}`)
     await becomes(active, 'standby')
     await check()
+  })
+
+  it('a node in a tunnel follows whichever primary is active', async () => {
+    const at = tunnelled?.url ?? ''
+    const one = await publish(url, 'to-the-tunnel', '1.0.0')
+    await untilDespiteErrors(async () => (await integrityAt(at, one)) === one.integrity)
+    await publish(at, 'through-the-tunnel', '1.0.0')
   })
 
   it('a node follows whichever primary is active', async () => {
