@@ -25,6 +25,7 @@ import { chosenSites, type SiteCandidate } from '../sites.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { repeatable } from './options.js'
+import { pastProxy } from './past-proxy.js'
 
 interface Found extends SiteCandidate {
   format: string
@@ -101,7 +102,11 @@ async function runBeside(
     }))
     const variables = await clientVariables([...chosen, ...sites], { url: node.url, token, folder }, formats, terminal)
     const startedAt = new Date()
-    const exitCode = await exitCodeOf(command, { CAIRN_URL: node.url, ...variables }, terminal)
+    const exitCode = await exitCodeOf(
+      command,
+      { CAIRN_URL: node.url, ...pastProxy(terminal.environment), ...variables },
+      terminal,
+    )
     const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
     if (watch) await recordStep({ ...step, watch }, { url: node.url, token }, terminal)
     return exitCode

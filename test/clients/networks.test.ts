@@ -92,11 +92,11 @@ describe('a node that has nothing but outgoing https', {
       /ok +ports +Nodes .* use a tunnel at https:..nginx.example/,
     ))
 
-  it('`cairn run` starts its own node behind the proxy', async () => {
+  it('`cairn run` starts its own node behind the proxy, and its clients reach that node past the proxy', async () => {
     const key = await company.administer('node create builds --ephemeral')
     const variables = { ...proxy(INSPECTING_PROXY), ...trusting('company'), CAIRN_JOIN: key, CAIRN_TOKEN: token }
-    const run = `CAIRN_URL=https://nginx.example cairn run --no-record -- echo built`
-    assert.match(await company.at(company.office, run, variables), /built/)
+    const run = `CAIRN_URL=https://nginx.example http_proxy=$HTTPS_PROXY cairn run --no-record -- sh -c 'curl -sSf $CAIRN_URL/health'`
+    assert.match(await company.at(company.office, run, variables), /"connection":"tunnel through proxy"/)
   })
 
   it('the doctor names the cause where a network does not work, and so does a node that cannot join', async () => {
