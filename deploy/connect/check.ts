@@ -13,7 +13,7 @@ import { checkedProject, readSettings } from './check/project.js'
 import { checkPublishing, tokensIn } from './check/publishing.js'
 import { asking, type MachineClient, machineClients, userMachine } from './installed.js'
 import { type ConnectJournal, readJournal } from './journal.js'
-import { withoutSecrets } from './preview.js'
+import { withoutSecrets } from './secrets.js'
 import { machinesOf, openSession, type SessionFlags } from './session.js'
 
 type CheckedSource = { client: string } & SourceVerdict & Partial<Pick<ClientSource, 'address' | 'scope' | 'file'>>

@@ -43,10 +43,12 @@ export async function machineClients(
   const unknown = named?.find((name) => !all.some(({ setup }) => setup.programs.includes(name)))
   if (unknown !== undefined)
     throw usageError(`--client takes ${all.map(({ name }) => name).join(', ')}, but not ${unknown}`)
+  const isExpected = ({ preset, isAbsentOnWindows }: ClientSetup): boolean =>
+    preset !== undefined && !(isAbsentOnWindows && terminal.platform === 'win32')
   return all.filter(
     ({ name, setup, path }) =>
       also.includes(name) ||
-      (named ? setup.programs.some((one) => named.includes(one)) : path !== undefined || setup.preset !== undefined),
+      (named ? setup.programs.some((one) => named.includes(one)) : path !== undefined || isExpected(setup)),
   )
 }
 

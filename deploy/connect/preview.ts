@@ -4,8 +4,6 @@ import type { ConnectJournal } from './journal.js'
 import { type PlannedFile, plannedText } from './plan.js'
 import { withoutSecrets } from './secrets.js'
 
-export { withoutSecrets }
-
 export interface FilePreview {
   path: string
   action: 'create' | 'change' | 'remove' | 'keep'

@@ -13,6 +13,8 @@ export interface ClientSetup {
   keepsOtherSources?: true
   /** The client downloads from a site of this kind. It is set up wherever there is a mirror of one, also before it is installed. */
   preset?: string
+  /** The tool of a site does not exist on Windows, so it is not set up there in advance. */
+  isAbsentOnWindows?: boolean
   /**
    * How the client gets the right to publish. `as-it-reads`: it sends the credential with which it reads, so it can also publish after a
    * connection without `publishing` whose token may write. `separately`: it publishes only with `publishing`. Default: connecting does

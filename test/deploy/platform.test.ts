@@ -4,10 +4,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { machineClients } from '../../deploy/connect/installed.js'
 import { isFileName } from '../../deploy/platform/file-names.js'
 import { cairnFolder, type Home, withVariables } from '../../deploy/platform/home.js'
 import { onlyInherits, restrictAccessList } from '../../deploy/platform/private-file.js'
 import { findProgram, invocation } from '../../deploy/platform/programs.js'
+import type { Terminal } from '../../deploy/terminal.js'
 import { writeFiles } from './connect/laptop.js'
 import { cairn } from './scripted.js'
 
@@ -35,6 +37,17 @@ describe('acting as Windows', () => {
     assert.equal(findProgram('npm', windows({ Path })), join(folder, 'b c/npm.exe'))
     assert.equal(findProgram('npm', windows({ Path, PATHEXT: '.PS1;.CMD;.EXE' })), join(folder, 'b c/npm.cmd'))
     assert.equal(findProgram('yarn', windows({ Path })), undefined)
+  })
+
+  it('tools that do not exist on Windows are not connected in advance, so the check does not miss them', async () => {
+    const names = async (home: Home) =>
+      (await machineClients(undefined, [], { ...home, folder } as Terminal)).map(({ name }) => name)
+    const onWindows = await names(windows())
+    const elsewhere = await names({ ...windows(), platform: 'darwin' })
+    assert.deepEqual(
+      elsewhere.filter((name) => !onWindows.includes(name)),
+      ['nvm', 'brew'],
+    )
   })
 
   it('a variable replaces its other spellings, which would otherwise win', () => {

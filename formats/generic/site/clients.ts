@@ -116,6 +116,7 @@ function tool(
     install: shell(install),
     connect: {
       programs: [name],
+      isAbsentOnWindows: name in NOT_ON_WINDOWS,
       note: shellFilesOf(platform).note,
       refusal: (machine) => (machine.platform === 'win32' && NOT_ON_WINDOWS[name]) || profileRefusal(machine),
       sources: async (_, { environment }) => {
