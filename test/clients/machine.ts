@@ -53,8 +53,12 @@ export class NamespaceMachine {
     if (!this.#isRunning) throw new Error('The machine has ended')
     const { home = this.home, cwd = home } = options
     const shell = ['env', '-C', cwd, 'bash', '-eo', 'pipefail', '-c', lines]
-    const enter = ['--target', this.pid, '--net', '--mount', '--ipc', '--pid']
-    return (await succeeds(program('nsenter'), [...enter, ...shell], { ...options, home, cwd })).trim()
+    return (await succeeds(program('nsenter'), [...this.entering.slice(1), ...shell], { ...options, home, cwd })).trim()
+  }
+
+  /** The beginning of a command line that runs a program on the machine. */
+  get entering(): string[] {
+    return ['nsenter', '--target', this.pid, '--net', '--mount', '--ipc', '--pid']
   }
 
   /** Ends all its processes. */

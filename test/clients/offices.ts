@@ -31,7 +31,8 @@ const PROFILE = `
   daemon() { "$@" >>/run/log 2>&1 </dev/null & echo $! >/run/pid; }
   systemctl() {
     case $* in
-      *cairn-node) daemon env $(grep ^CAIRN /etc/cairn/node.env) ${CAIRN} node ;;
+      restart*) kill -KILL $(cat /run/pid) || true; systemctl start $2 ;;
+      *cairn-node) daemon env $(grep ^[A-Z] /etc/cairn/node.env | tr -d \\') ${CAIRN} node ;;
       *gdnsd) daemon gdnsd start ;;
       *dnsmasq) dnsmasq --no-resolv --conf-file=/etc/dnsmasq.d/cairn.conf ;;
     esac
@@ -59,21 +60,28 @@ export class Offices {
     await at(
       this.primary,
       `daemon ${CAIRN} primary --data /var/primary --host 0.0.0.0 --port 443 --fleet-url primary.example \
-        --public-urls https://primary.example --tls-cert /etc/cairn/certificate.pem --tls-key /etc/cairn/key.pem`,
+        --public-urls https://primary.example --tls-cert /etc/cairn/certificate.pem --tls-key /etc/cairn/key.pem \
+        --upstream-allow 127.0.0.1`,
     )
     await this.awaitReady('primary')
   }
 
-  /** Follows the page "A new office" as far as the developer's part. */
-  async open(name: OfficeName): Promise<Office> {
+  /** Follows the page "A new office" as far as the developer's part. `proxy`: the office reaches nothing else outside. */
+  async open(name: OfficeName, proxy?: string): Promise<Office> {
     await at(this.primary, `ip link add ${name} up type bridge; ip address add ${NETWORKS[name]}.1/24 dev ${name}`)
     const [node, desk] = [await this.#plugIn(name, 10), await this.#plugIn(name, 20)]
+    if (proxy) for (const machine of [node, desk]) await at(machine, 'ip route delete 10.0.0.0/8')
     await this.#install(name, node)
     const token = await this.administer(adapted(manualBlock('new-office: Start the node 1'), name))
     await at(node, adapted(manualBlock('new-office: Start the node 2'), name).replace('TOKEN', token))
-    await copy('authority.crt', this.primary, desk)
-    await at(desk, manualBlock('certificates: Trust 1'))
+    for (const machine of proxy ? [node, desk] : [desk]) {
+      await copy('authority.crt', this.primary, machine)
+      await at(machine, manualBlock('certificates: Trust 1'))
+    }
+    if (proxy) await at(node, manualBlock('new-office: Start the node 3').replace(/http:.*3128/, proxy))
     await this.awaitReady(name)
+    // An office that reaches no other has an ordinary record.
+    if (proxy) return at(desk, `echo ${NETWORKS[name]}.10 packages.example >>/etc/hosts`).then(() => ({ name, node, desk }))
     // Hamburg's node never fails in the tests, and a busy machine must not make it look as if it had.
     await at(desk, "mkdir -p /etc/dnsmasq.d /var/lib/gdnsd; echo '10.1.0.10/ready => UP' >/var/lib/gdnsd/admin_state")
     const dns = manualBlock('one-name: Set up an office 1')

@@ -16,6 +16,7 @@ it('every block of commands on the pages about installing is pasted by a test', 
     'test/clients/bare-machine.test.ts',
     'test/clients/offices.ts',
     'test/clients/one-name.test.ts',
+    'test/clients/new-office.test.ts',
     ...platforms.map((name) => `test/platforms/${name}`),
   ]
   const pasted = sources.flatMap((path) => [...read(path).matchAll(/manualBlock\('(.+?)'\)/g)].map(([, name]) => name))

@@ -2,6 +2,7 @@
  * A Windows laptop under Wine, with Windows's real Node and npm. `.ci/clients windows` installs them. Wine shows paths, variables, `.cmd`
  * files and processes. It has no PowerShell, and its icacls does nothing, so it proves neither access lists nor the credential manager.
  */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
 import { type Client, program, type Ran } from '../clients/client.js'
+import type { NamespaceMachine } from '../clients/machine.js'
 
 export interface WindowsLaptop {
   /** The user's profile, as Linux names it. Its name has a space and a letter outside ASCII. */
@@ -50,11 +52,16 @@ export function windowsPath(path: string): string {
   return `Z:${path.replaceAll('/', '\\')}`
 }
 
-/** A new user below the folder. `cairn` is the script that the command `cairn` runs; `false` leaves the command out. */
+/** A new user below the folder. `cairn` is the script that the command `cairn` runs; `false` leaves the command out. `machine`: whose network it is in. */
 export async function windowsLaptop(
   below: string,
   cairn: string | false = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url)),
+  machine?: NamespaceMachine,
 ): Promise<WindowsLaptop> {
+  // All programs of one prefix share a server, which owns their sockets. An overlay gives this machine a server of its own.
+  await machine?.paste(
+    `mkdir /run/wine /run/wine-work; mount -t overlay -o lowerdir=${WINE.WINEPREFIX},upperdir=/run/wine,workdir=/run/wine-work none ${WINE.WINEPREFIX}`,
+  )
   const disk = await mkdtemp(join(below, 'windows-'))
   const home = join(disk, 'Zoë Smith')
   const [roaming, local] = [join(home, 'AppData', 'Roaming'), join(home, 'AppData', 'Local')]
@@ -82,13 +89,18 @@ export async function windowsLaptop(
       const name = join(disk, `run-${++runs}`)
       const order = { line, cwd: windowsPath(cwd), variables: { ...profile, ...variables }, input }
       await writeFile(`${name}.json`, JSON.stringify(order))
-      return launch(disk, name, onOutput)
+      return launch([...(machine?.entering ?? []), 'wine'], disk, name, onOutput)
     },
   }
 }
 
 /** Under Wine 8, Node cannot write to a pipe of Linux, so the streams are files. */
-async function launch(disk: string, name: string, onOutput: WindowsRunOptions['onOutput']): Promise<Ran> {
+async function launch(
+  [file = '', ...before]: string[],
+  disk: string,
+  name: string,
+  onOutput: WindowsRunOptions['onOutput'],
+): Promise<Ran> {
   const [out, err] = [await open(`${name}.out`, 'a'), await open(`${name}.err`, 'a')]
   const written = async (): Promise<Omit<Ran, 'code'>> => {
     const stdout = await readFile(`${name}.out`, 'utf8')
@@ -96,7 +108,12 @@ async function launch(disk: string, name: string, onOutput: WindowsRunOptions['o
   }
   const args = [join(NODE, 'node.exe'), ...[join(disk, 'launcher.cjs'), `${name}.json`].map(windowsPath)]
   const env = { ...WINE, HOME: disk }
-  const child = spawn('wine', args, { env, cwd: disk, stdio: ['ignore', out.fd, err.fd], timeout: DEADLINE_MS })
+  const child = spawn(file, [...before, ...args], {
+    env,
+    cwd: disk,
+    stdio: ['ignore', out.fd, err.fd],
+    timeout: DEADLINE_MS,
+  })
   let seen = ''
   const look = async (): Promise<void> => {
     const { output } = await written()
