@@ -1,6 +1,6 @@
 /** The options of `cairn connect`. Its work is done in deploy/connect/, which is loaded only when the command runs. */
 import { type Command, Option } from 'commander'
-import type { ConnectFlags } from '../connect/connect.js'
+import type { ConnectFlags } from '../connect/flags.js'
 import { isRunner, type Terminal } from '../terminal.js'
 import { withLoginOptions } from './account.js'
 import { clientCommand, repeatable } from './options.js'

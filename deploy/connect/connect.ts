@@ -9,6 +9,7 @@ import { ask, counted, print, type Terminal } from '../terminal.js'
 import { assign, type ClientAssignment, type ClientDestination, planClients, refusalOf } from './assignments.js'
 import { authoritiesFile } from './authorities.js'
 import { chooseDestination } from './destination.js'
+import type { ConnectFlags } from './flags.js'
 import { type MachineClient, machineClients } from './installed.js'
 import { type ConnectJournal, type LastConnection, readJournal } from './journal.js'
 import { type ConnectSession, loggedIn } from './logging-in.js'
@@ -19,18 +20,8 @@ import { choosePublishing, type PublishingChoice } from './publishing.js'
 import { networkMark, refreshFlags } from './refresh.js'
 import { offeredRepositories } from './repositories.js'
 import { isScheduled, refreshJob, schedule, unschedule } from './schedule.js'
-import { openSession, type SessionFlags } from './session.js'
+import { openSession } from './session.js'
 import { tokenNotes } from './token-notes.js'
-
-export interface ConnectFlags extends SessionFlags {
-  repository?: string[]
-  client?: string[]
-  node?: string
-  dryRun?: boolean
-  yes?: boolean
-  refresh?: boolean
-  auto?: boolean
-}
 
 interface ConnectProposal {
   journal: ConnectJournal

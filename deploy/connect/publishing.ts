@@ -11,7 +11,7 @@ import { publishingRights } from '../login/machine.js'
 import type { ItemOf } from '../routes.js'
 import { isRunner, type Terminal } from '../terminal.js'
 import type { ClientAssignment } from './assignments.js'
-import type { ConnectFlags } from './connect.js'
+import type { ConnectFlags } from './flags.js'
 import { type ConnectSession, canAsk, newlyLoggedIn } from './logging-in.js'
 import { type FilePlan, plannedText } from './plan.js'
 

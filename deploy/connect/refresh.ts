@@ -8,7 +8,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { credentialFor } from '../credentials.js'
 import { isRenewalDue } from '../login/machine.js'
 import type { Terminal } from '../terminal.js'
-import type { ConnectFlags } from './connect.js'
+import type { ConnectFlags } from './flags.js'
 import { readJournal } from './journal.js'
 import { probe } from './probe.js'
 

@@ -1,4 +1,5 @@
 /** Logs in through the console: shows a code, opens the page at which the user types it, and waits for their decision. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { clientUrl } from '../../protocol/rest/shapes/addresses.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -6,9 +7,8 @@ import type { Client } from '../client.js'
 import type { ReplyOf, RequestBodyOf } from '../routes.js'
 import type { Terminal } from '../terminal.js'
 import { serveCodePage } from './code-page.js'
+import type { MachineLogin } from './machine.js'
 import { browserCommand, openBrowser } from './open-browser.js'
-
-export type MachineLogin = ReplyOf<'POST /auth/browser/token'>
 
 export const NO_PAGE = 'no_login_page'
 const LONGEST_WAIT_SECONDS = 1800

@@ -3,8 +3,14 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, PRIMARY_TOO_OLD } from '../client.js'
 import type { ReplyOf, RequestBodyOf } from '../routes.js'
 import { ask, readLine, type Terminal } from '../terminal.js'
-import type { MachineLogin } from './by-browser.js'
-import type { LoginFlags } from './log-in.js'
+import type { MachineLogin } from './machine.js'
+
+export interface PasswordFlags {
+  username?: string
+  passwordStdin?: boolean
+  code?: string
+  days?: number
+}
 
 const TOKEN_DAYS = 90
 
@@ -12,7 +18,7 @@ const TOKEN_DAYS = 90
 export async function logInByPassword(
   anonymous: Client,
   machine: RequestBodyOf<'POST /auth/machines'>,
-  flags: LoginFlags,
+  flags: PasswordFlags,
   terminal: Terminal,
 ): Promise<MachineLogin | { token: ReplyOf<'POST /auth/tokens'> }> {
   const username = flags.username ?? (await ask('Username: ', terminal))

@@ -7,16 +7,12 @@ import { type Credential, credentialFor, storeCredential } from '../credentials.
 import { usageError } from '../exit-code.js'
 import { type ClientFlags, isRunner, print, type Terminal } from '../terminal.js'
 import { logInByBrowser, NO_PAGE } from './by-browser.js'
-import { logInByPassword } from './by-password.js'
+import { logInByPassword, type PasswordFlags } from './by-password.js'
 import { hasKeychain, removeSecret, writeSecret } from './keychain.js'
 import { knownMachine, renew, setClientTokens, thisMachine } from './machine.js'
 
-export interface LoginFlags extends ClientFlags {
-  username?: string
-  passwordStdin?: boolean
+export interface LoginFlags extends ClientFlags, PasswordFlags {
   oidcTokenFile?: string
-  code?: string
-  days?: number
   browser?: boolean
   admin?: boolean
   keychain?: boolean

@@ -11,7 +11,9 @@ import {
   updateMachine,
 } from '../credentials.js'
 import type { Home } from '../platform/home.js'
-import type { MachineLogin } from './by-browser.js'
+import type { ReplyOf } from '../routes.js'
+
+export type MachineLogin = ReplyOf<'POST /auth/browser/token'>
 
 const SYSTEMS: Partial<Record<NodeJS.Platform, string>> = { linux: 'Linux', darwin: 'macOS', win32: 'Windows' }
 const RENEWAL_DEADLINE_MS = 5_000

@@ -51,9 +51,11 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     // A token may be one's own: REST looks.
     does: {
       ...all('administrator', 'create withdraw edit join leave suspend activate sessions factor passkey remove'),
-      ...all('authenticated', 'revoke password'),
+      ...all('authenticated', 'revoke password machine'),
     },
   },
+  '/admin/machines': { shows: 'authenticated', does: { machine: 'authenticated' } },
+  '/admin/connect': { shows: 'authenticated', does: all('authenticated', 'find approve deny') },
   '/admin/groups': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/groups/{name}': { shows: 'auditor', does: all('administrator', 'create withdraw add leave describe remove') },
   '/admin/roles': { shows: 'authenticated', does: all('administrator', 'create change remove') },

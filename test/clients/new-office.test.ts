@@ -77,7 +77,9 @@ describe('a new office behind a proxy', { skip }, () => {
     await create('identity-providers', { key: 'corp', kind: 'oidc', title: 'Corp', settings })
     await create('repositories', { key: 'npm-local', format: 'npm', is_public: false })
     await company.administer('cairn group create developers --url https://primary.example')
-    await company.administer('cairn grant create npm-local --group developers --role reader --url https://primary.example')
+    await company.administer(
+      'cairn grant create npm-local --group developers --role reader --url https://primary.example',
+    )
     await writeFile(
       join(company.primary.home, 'hello'),
       JSON.stringify(publishDocument({ name: 'hello-cairn', version: '1.0.0' })),

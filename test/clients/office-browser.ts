@@ -39,6 +39,7 @@ try {
     proxy: { server, username, password, bypass: '<-loopback>' },
     ignoreHTTPSErrors: true,
   })
+  visitor.setDefaultTimeout(120_000)
   const page = await visitor.newPage()
   console.log(await (task === 'line' ? installLine(page) : approve(page, subject, code)))
 } finally {

@@ -81,7 +81,8 @@ export class Offices {
     if (proxy) await at(node, manualBlock('new-office: Start the node 3').replace(/http:.*3128/, proxy))
     await this.awaitReady(name)
     // An office that reaches no other has an ordinary record.
-    if (proxy) return at(desk, `echo ${NETWORKS[name]}.10 packages.example >>/etc/hosts`).then(() => ({ name, node, desk }))
+    if (proxy)
+      return at(desk, `echo ${NETWORKS[name]}.10 packages.example >>/etc/hosts`).then(() => ({ name, node, desk }))
     // Hamburg's node never fails in the tests, and a busy machine must not make it look as if it had.
     await at(desk, "mkdir -p /etc/dnsmasq.d /var/lib/gdnsd; echo '10.1.0.10/ready => UP' >/var/lib/gdnsd/admin_state")
     const dns = manualBlock('one-name: Set up an office 1')

@@ -1,0 +1,12 @@
+/** The options of `cairn connect`, as its parts read them. */
+import type { SessionFlags } from './session.js'
+
+export interface ConnectFlags extends SessionFlags {
+  repository?: string[]
+  client?: string[]
+  node?: string
+  dryRun?: boolean
+  yes?: boolean
+  refresh?: boolean
+  auto?: boolean
+}
