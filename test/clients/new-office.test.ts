@@ -9,7 +9,7 @@ import { CODE } from '../machines/office.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { publishDocument } from '../support/npm-package.js'
 import { CLIENT } from '../support/openid-provider.js'
-import { windowsLaptop, windowsPath, wine } from '../support/windows.js'
+import { windowsLaptop, windowsPath, wine, withoutGoto } from '../support/windows.js'
 import { CHROMIUM } from './chromium.js'
 import { missing, newHome, program } from './client.js'
 import { machinesMissing } from './machine.js'
@@ -55,16 +55,19 @@ describe('a new office behind a proxy', { skip }, () => {
   const create = (path: string, body: object) => api(`api/v1/${path}`, `--json '${JSON.stringify(body)}'`)
   const inBrowser = (task: string) => at(lisbon.desk, `node ${script('office-browser.js')} ${PROXY} ${task}`)
 
-  /** Types the code as soon as the command shows it. */
-  function developer(name: string) {
-    const { promise: question, resolve } = withResolvers<string>()
-    let code: string | undefined
-    const onOutput = (text: string): void => {
-      if (code !== undefined) return
-      ;[code] = CODE.exec(text) ?? []
-      if (code !== undefined) resolve(inBrowser(`approve ${name} ${code}`))
-    }
-    return { question, onOutput }
+  /** Runs a command, and types its code as soon as that appears. Returns the question of the console. */
+  async function approved(
+    name: string,
+    command: (onOutput: (text: string) => void) => Promise<string>,
+  ): Promise<string> {
+    const { promise: shown, resolve } = withResolvers<string>()
+    const running = command((text) => {
+      const [code] = CODE.exec(text) ?? []
+      if (code !== undefined) resolve(code)
+    })
+    const code = await Promise.race([shown, running.then((output) => assert.fail(`No code was shown: ${output}`))])
+    const [question] = await Promise.all([inBrowser(`approve ${name} ${code}`), running])
+    return question
   }
 
   before(async () => {
@@ -102,47 +105,52 @@ describe('a new office behind a proxy', { skip }, () => {
     const paste = (lines: string, more = {}) =>
       at(lisbon.desk, `unset -f cairn; PATH=~/.local/bin:$PATH\n${lines}`, { home, variables, ...more })
     assert.equal(await paste(installLine), 'cairn is installed.')
-    const { question, onOutput } = developer('ann')
     // The command asks only at a terminal.
     const atTerminal = `script -qec '${manualBlock('new-office: The first install 1').trim()}' /dev/null`
-    await Promise.all([paste(atTerminal, { onOutput, answers: [['Change these files?', 'y']] }), question])
-    assert.match(await question, /log in as ann\?.*\(Linux\)/s)
+    const question = await approved('ann', (onOutput) =>
+      paste(atTerminal, { onOutput, answers: [['Change these files?', 'y']] }),
+    )
+    assert.match(question, /log in as ann\?.*\(Linux\)/s)
     await writeFile(join(home, 'package.json'), '{}')
     assert.match(await paste(manualBlock('new-office: The first install 2')), /^npm +lisbon .* ok$/m)
     assert.match(await readFile(join(home, 'package-lock.json'), 'utf8'), /"resolved": "https:..packages\.example/)
   })
 
-  it('a Windows laptop does the same, and cannot install any more once it is revoked', missing(wine), async () => {
-    const laptop = await windowsLaptop(company.dir, false, lisbon.desk)
-    await copyFile(join(company.primary.home, 'authority.crt'), join(laptop.home, 'authority.crt'))
-    const variables = {
-      ...BEHIND_PROXY,
-      BROWSER: 'none',
-      NODE_EXTRA_CA_CERTS: windowsPath(join(laptop.home, 'authority.crt')),
-      npm_config_prefix: windowsPath(join(laptop.home, 'AppData/Roaming/npm')),
-    }
-    const typed = async (line: string, more = {}): Promise<string> => {
-      const { code, output } = await laptop.run(line.trim(), { variables, ...more })
-      assert.equal(code, 0, output)
-      return output
-    }
-    assert.match(await typed(installLine), /cairn is installed/)
-    const { question, onOutput } = developer('zoe')
-    // Wine has no terminal here, so this is the form for device management.
-    await Promise.all([
-      typed(`${manualBlock('new-office: The first install 1').trim()} --browser --yes`, { onOutput }),
-      question,
-    ])
-    assert.match(await question, /log in as zoe\?.*\(Windows\)/s)
-    await writeFile(join(laptop.home, 'package.json'), '{}')
-    const [install = '', check = ''] = manualBlock('new-office: The first install 2').split('\n')
-    await typed(install)
-    assert.match(await typed(check), /^npm +lisbon .* ok\r?$/m)
+  it(
+    'a Windows laptop does the same with the client from the node, and loses access when it is revoked',
+    missing(wine),
+    async () => {
+      const laptop = await windowsLaptop(company.dir, false, lisbon.desk)
+      await copyFile(join(company.primary.home, 'authority.crt'), join(laptop.home, 'authority.crt'))
+      const variables = {
+        ...BEHIND_PROXY,
+        BROWSER: 'none',
+        NODE_EXTRA_CA_CERTS: windowsPath(join(laptop.home, 'authority.crt')),
+        npm_config_prefix: windowsPath(join(laptop.home, 'AppData/Roaming/npm')),
+      }
+      const typed = async (line: string, more = {}): Promise<string> => {
+        const { code, output } = await laptop.run(line.trim(), { variables, ...more })
+        assert.equal(code, 0, output)
+        return output
+      }
+      assert.match(await typed(installLine.replace('primary.example', 'lisbon.example')), /cairn is installed/)
+      const shim = join(laptop.home, 'AppData/Roaming/npm/cairn.cmd')
+      await writeFile(shim, withoutGoto(await readFile(shim, 'utf8')))
+      // Wine has no terminal here, so this is the form for device management.
+      const question = await approved('zoe', (onOutput) =>
+        typed(`${manualBlock('new-office: The first install 1').trim()} --browser --yes`, { onOutput }),
+      )
+      assert.match(question, /log in as zoe\?.*\(Windows\)/s)
+      await writeFile(join(laptop.home, 'package.json'), '{}')
+      const [install = '', check = ''] = manualBlock('new-office: The first install 2').split('\n')
+      await typed(install)
+      assert.match(await typed(check), /^npm +lisbon .* ok\r?$/m)
 
-    const { items } = JSON.parse(await api('api/v1/users/zoe/machines'))
-    await api(`api/v1/auth/machines/${items[0].id}`, '-X DELETE')
-    const token = /_authToken=(\w+)/.exec(await readFile(join(laptop.home, '.npmrc'), 'utf8'))?.[1]
-    const asking = `curl -s --oauth2-bearer ${token} https://packages.example/repository/npm-local/hello-cairn`
-    await company.awaitOutput(lisbon.desk, asking, 'not valid')
-  })
+      const { items } = JSON.parse(await api('api/v1/users/zoe/machines'))
+      await api(`api/v1/auth/machines/${items[0].id}`, '-X DELETE')
+      const token = /_authToken=(\w+)/.exec(await readFile(join(laptop.home, '.npmrc'), 'utf8'))?.[1]
+      const asking = `curl -s --oauth2-bearer ${token} https://packages.example/repository/npm-local/hello-cairn`
+      await company.awaitOutput(lisbon.desk, asking, 'not valid')
+    },
+  )
 })

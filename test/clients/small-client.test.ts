@@ -15,7 +15,7 @@ import { sha256 } from '../../protocol/runtime/sha256.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { type BareLaptop, bareLaptop, rootWithClient, shownLine, untilKept } from '../support/small-client.js'
 import { tlsFront } from '../support/tls-front.js'
-import { windowsLaptop, windowsPath, wine } from '../support/windows.js'
+import { windowsLaptop, windowsPath, wine, withoutGoto } from '../support/windows.js'
 import { built, missing, succeeds } from './client.js'
 
 const [OLD, NEW] = [programVersion(), '10.0.0']
@@ -180,9 +180,8 @@ describe('the small client after the primary was upgraded and has replaced its k
     const prefix = join(windows.home, 'AppData', 'Roaming', 'npm')
     const variables = { npm_config_registry: 'http://127.0.0.1:1/', npm_config_prefix: windowsPath(prefix) }
     const cairn = async (words: string): Promise<string> => {
-      // Every shim of npm leaves its own file by a failing GOTO, at which Wine's cmd.exe stops.
       const shim = await readFile(join(prefix, 'cairn.cmd'), 'utf8')
-      await writeFile(join(prefix, 'shim.cmd'), shim.replace(/^endLocal & goto .*? & (?="%_prog%")/m, ''))
+      await writeFile(join(prefix, 'shim.cmd'), withoutGoto(shim))
       return (await windows.run(`shim ${words}`, { variables })).output.trim()
     }
     assert.equal((await windows.run(old.line, { variables })).output.trim(), 'cairn is installed.')

@@ -94,6 +94,11 @@ export async function windowsLaptop(
   }
 }
 
+/** Every shim of npm leaves its own file by a failing GOTO, at which Wine's cmd.exe stops. */
+export function withoutGoto(shim: string): string {
+  return shim.replace(/^endLocal & goto .*? & (?="%_prog%")/m, '')
+}
+
 /** Under Wine 8, Node cannot write to a pipe of Linux, so the streams are files. */
 async function launch(
   [file = '', ...before]: string[],
