@@ -10,10 +10,10 @@ import { EXIT } from '../exit-code.js'
 import { print, type Terminal, tableOf } from '../terminal.js'
 import { type KnownFleet, SourceJudge, type SourceVerdict } from './check/judge.js'
 import { checkedProject, readSettings } from './check/project.js'
-import { checkPublishing, tokensIn } from './check/publishing.js'
+import { checkPublishing } from './check/publishing.js'
 import { asking, type MachineClient, machineClients, userMachine } from './installed.js'
 import { type ConnectJournal, readJournal } from './journal.js'
-import { withoutSecrets } from './secrets.js'
+import { tokensIn, withoutSecrets } from './secrets.js'
 import { machinesOf, openSession, type SessionFlags } from './session.js'
 
 type CheckedSource = { client: string } & SourceVerdict & Partial<Pick<ClientSource, 'address' | 'scope' | 'file'>>

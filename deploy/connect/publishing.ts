@@ -2,6 +2,7 @@
  * Decides where the clients may publish: to the repositories that the user has asked for, now or earlier, and wherever a token could that
  * connecting takes out of their files.
  */
+
 import { isTokenText, tokenHash, tokenId } from '../../protocol/registry/access/token.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
@@ -14,6 +15,7 @@ import type { ClientAssignment } from './assignments.js'
 import type { ConnectFlags } from './flags.js'
 import { type ConnectSession, canAsk, newlyLoggedIn } from './logging-in.js'
 import { type FilePlan, plannedText } from './plan.js'
+import { tokensIn } from './secrets.js'
 
 export interface PublishingChoice {
   /** The session has changed if the user had to approve more rights. */
@@ -130,15 +132,11 @@ async function formerRights(
   return { keys, notes }
 }
 
-/** The ids of the tokens that the plan takes out of files. Docker and others store them in Base64. */
+/** The ids of the tokens that the plan takes out of files. */
 function replacedTokens({ files }: FilePlan): string[] {
-  const tokensIn = (text = ''): string[] => {
-    const decoded = (text.match(/[\w+/]{64,}/g) ?? []).map((one) => Buffer.from(one, 'base64').toString('latin1'))
-    return [text, ...decoded].flatMap((one) => one.match(/cairn_[\w-]{43,49}/g) ?? []).filter(isTokenText)
-  }
   const gone = files.flatMap((planned) => {
-    const staying = tokensIn(plannedText(planned))
-    return tokensIn(planned.file.text).filter((token) => !staying.includes(token))
+    const staying = tokensIn(plannedText(planned) ?? '')
+    return tokensIn(planned.file.text ?? '').filter((token) => isTokenText(token) && !staying.includes(token))
   })
   return [...new Set(gone)].map((token) => tokenId(tokenHash(token)))
 }

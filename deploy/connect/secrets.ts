@@ -16,3 +16,9 @@ export function withoutSecrets(line: string): string {
 export function hasSecret(text: string): boolean {
   return text.split('\n').some((line) => withoutSecrets(line).includes(HIDDEN))
 }
+
+/** Cairn's tokens in a text, also where it has them in Base64. */
+export function tokensIn(text: string): string[] {
+  const decoded = text.match(/[A-Za-z0-9+/]{60,}/g)?.map((run) => Buffer.from(run, 'base64').toString('latin1')) ?? []
+  return [text, ...decoded].join(' ').match(/cairn_[\w-]{43,49}/g) ?? []
+}

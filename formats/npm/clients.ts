@@ -91,7 +91,12 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       name: 'npm',
       settings: npm.map((one) => (one.file ? { ...one, file: OWN_NPMRC } : one)),
       ...adding('npm', 'install'),
-      connect: connect('npm'),
+      connect: {
+        ...connect('npm'),
+        ...(hostname.startsWith('[') && {
+          note: 'npm takes no IPv6 address in a URL; give the node a DNS name in its CAIRN_PUBLIC_URLS.',
+        }),
+      },
     },
     {
       name: 'pnpm',

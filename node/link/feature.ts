@@ -55,7 +55,8 @@ export const linkFeature = nodeFeature({
     network: async () => {
       const { url, pin } = own.current
       const { way } = link.ways.known
-      return link.reachable && way ? [ok(workingText(way, url))] : checkWays(link.ways, url, pin, warning)
+      const found = link.reachable && way ? [ok(workingText(way, url))] : await checkWays(link.ways, url, pin, warning)
+      return [...found, ...own.primaryAddresses.diagnoses]
     },
   }),
   status: (parts) => ({ addressTag: addressTag(parts.primaryAddresses.signed), addressProblem: addressProblem(parts) }),
@@ -71,6 +72,7 @@ export const linkFeature = nodeFeature({
 
 async function openLink({ settings, own, log, life }: NodeProcessParts): Promise<PrimaryLink> {
   const { primaryAddresses: addresses, current: self } = own
+  for (const { text, remedy } of addresses.diagnoses) log.warn({ reason: text, remedy }, 'a setting is ignored')
   const ways = new WayFinder({ settings: settings.connection, known: await readKnownWays(settings.data, addresses) })
   const link = own.link(ways)
   const writes = new SerialQueue()

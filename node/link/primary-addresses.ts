@@ -10,6 +10,7 @@
  *
  * What the primary has named is kept in `<data>/primary-address.json`.
  */
+
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -21,6 +22,7 @@ import {
   primaryAddressSchema,
   signedAddressSchema,
 } from '../../protocol/contract/wire/primary-address.js'
+import { type Diagnosis, warning } from '../../protocol/process/doctor/examine.js'
 import type { AddressProblem } from '../../protocol/process/doctor/moved-primary.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import { ifRefused } from '../disk/disk-refusal.js'
@@ -33,6 +35,8 @@ export interface GivenAddresses {
   /** CAIRN_FLEET_URL, as a URL. */
   setting?: string | undefined
   token?: PrimaryAddress | undefined
+  /** A sentence that says why the join token among the settings is of no use. */
+  ignored?: string
 }
 
 const FILE = 'primary-address.json'
@@ -65,6 +69,14 @@ export class PrimaryAddresses {
   /** What the primary has named last, with its signature. */
   get signed(): SignedJson | undefined {
     return this.#kept.named
+  }
+
+  /** What the doctor says about the settings. */
+  get diagnoses(): Diagnosis[] {
+    const { ignored } = this.#given
+    return ignored === undefined
+      ? []
+      : [warning(ignored, 'Remove CAIRN_JOIN; to change the fleet, start with an empty data folder')]
   }
 
   /** The ports for nodes, and the addresses for tunnels. `used`: the way that worked last. */

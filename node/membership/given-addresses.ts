@@ -7,11 +7,9 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { GivenAddresses } from '../link/primary-addresses.js'
 import type { KnownWays } from '../link/way-finder.js'
 
-export const OTHER_FLEET = 'other_fleet'
-
 type AddressSettings = Pick<NodeSettings, 'join' | 'fleetUrl' | 'sharedJoin'>
 
-/** `primary`: the one that the node has joined. Throws `invalid` for a join token that is damaged, or of another fleet. */
+/** `primary`: the one that the node has joined. */
 export function givenAddresses(
   { join, fleetUrl, sharedJoin }: AddressSettings,
   primary: { url: string; pin: string },
@@ -19,7 +17,7 @@ export function givenAddresses(
   return {
     joined: primary.url,
     setting: sharedJoin?.url ?? (fleetUrl && urlOf(fleetUrl, primary.url)),
-    token: join === undefined ? undefined : addressInToken(join, primary.pin),
+    ...(join !== undefined && inToken(join, primary.pin)),
   }
 }
 
@@ -35,12 +33,16 @@ function urlOf(setting: string, before: string): string {
   return `https://${/:\d+$/.test(address) ? address : `${address}:${new URL(before).port || 443}`}`
 }
 
-function addressInToken(text: string, pin: string): PrimaryAddress {
-  const { url, tlsPin, tunnels = [] } = parseJoinToken(text)
-  if (tlsPin === pin) return { url, tunnels: [...tunnels] }
-  throw new RegistryError(
-    'invalid',
-    `The join token is for another fleet, at ${url}, than the one that this node has joined. Start the node without the token, or with an empty data folder to change the fleet`,
-    { code: OTHER_FLEET, manualPage: 'operating/moving-the-primary' },
-  )
+/** A token has long been ignored once a node had joined, so a useless one must not keep an office's node from starting. */
+function inToken(text: string, pin: string): Pick<GivenAddresses, 'token' | 'ignored'> {
+  try {
+    const { url, tlsPin, tunnels = [] } = parseJoinToken(text)
+    if (tlsPin === pin) return { token: { url, tunnels: [...tunnels] } }
+    return {
+      ignored: `The join token is ignored, because it is for another fleet, at ${url}, than the one that this node has joined`,
+    }
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error
+    return { ignored: 'The join token is ignored, because it is damaged' }
+  }
 }

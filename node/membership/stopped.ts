@@ -20,7 +20,7 @@ import { PrimaryLink, TIME_PATH } from '../link/link.js'
 import { PrimaryAddresses } from '../link/primary-addresses.js'
 import { type KnownWays, WayFinder } from '../link/way-finder.js'
 import { NoWayError } from '../link/ways.js'
-import { addressesToJoin, givenAddresses, OTHER_FLEET } from './given-addresses.js'
+import { addressesToJoin, givenAddresses } from './given-addresses.js'
 import { identitySchema } from './identity.js'
 
 interface PrimaryAddress {
@@ -28,6 +28,7 @@ interface PrimaryAddress {
   pin: string
   hasJoined: boolean
   known: KnownWays
+  ofSettings?: Diagnosis[]
 }
 
 const ANSWER_MS = 10_000
@@ -40,7 +41,11 @@ const PATIENCE_MS = 1
 export function stoppedNodeChecks(settings: NodeSettings): DoctorChecks {
   const remedy = settings.sharedJoin && settings.join === undefined ? SHARED_JOIN : JOIN
   return {
-    primary: () => primaryOf(settings).then((address) => checkPrimary(address, settings), unknownAddress(remedy)),
+    primary: () =>
+      primaryOf(settings).then(
+        async (address) => [...(await checkPrimary(address, settings)), ...(address.ofSettings ?? [])],
+        unknownAddress(remedy),
+      ),
   }
 }
 
@@ -48,8 +53,6 @@ export function stoppedNodeChecks(settings: NodeSettings): DoctorChecks {
 function unknownAddress(remedy: string): (error: unknown) => Diagnosis[] {
   return (error) => {
     const cause = error instanceof Error && error.cause
-    if (error instanceof RegistryError && error.code === OTHER_FLEET)
-      return [failure(error.message, 'Remove CAIRN_JOIN')]
     return cause instanceof NoWayError ? [failure(cause.message, cause.remedy)] : failedWith(remedy)(error)
   }
 }
@@ -62,7 +65,13 @@ async function primaryOf(settings: NodeSettings): Promise<PrimaryAddress> {
     const known = identitySchema.safeParse(jsonIn(text)).data
     if (!known) throw new RegistryError('corrupt', `${path} is damaged`)
     const addresses = await PrimaryAddresses.open(data, givenAddresses(settings, known))
-    return { url: known.url, pin: known.pin, hasJoined: true, known: await readKnownWays(data, addresses) }
+    return {
+      url: known.url,
+      pin: known.pin,
+      hasJoined: true,
+      known: await readKnownWays(data, addresses),
+      ofSettings: addresses.diagnoses,
+    }
   }
   if (token !== undefined) {
     const parsed = parseJoinToken(token)

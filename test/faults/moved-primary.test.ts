@@ -132,7 +132,17 @@ describe('a primary that moves', () => {
 
     const { join_token } = (await other.api('POST', '/api/v1/edge-nodes', {})) as { join_token: string }
     const identity = await kept(0, 'identity.json')
-    await assert.rejects(restart(0, { join: join_token }), /The join token is for another fleet/)
+    for (const [join, reason] of [
+      [join_token, /for another fleet/],
+      ['used long ago', /it is damaged/],
+    ] as const) {
+      await restart(0, { join })
+      const headers = { authorization: fleet.admin }
+      assert.match(
+        await (await fetch(`http://127.0.0.1:${settings[0]?.port}/api/v1/admin/doctor`, { headers })).text(),
+        reason,
+      )
+    }
     assert.equal(await kept(0, 'identity.json'), identity)
   })
 

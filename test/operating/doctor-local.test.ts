@@ -50,6 +50,8 @@ describe('the doctor of a part that does not run', () => {
       CAIRN_TLS_KEY: 'old.key',
       CAIRN_TLS_CERT: 'old.pem',
       CAIRN_PUBLIC_URLS: 'https://registry.example',
+      // Otherwise the doctor would look that name up.
+      CAIRN_TUNNELS: 'no',
       CAIRN_DATABASE_URL: `postgres://cairn:planted@127.0.0.1:${await freePort()}/cairn`,
       CAIRN_UPSTREAM_CA: 'no-folder',
       CAIRN_BACKUP: 'no-folder',

@@ -1,4 +1,5 @@
 /** Checks the tokens for publishing, which a client does not show when it is asked for its sources. The journal says where they stand. */
+
 import { resolve } from 'node:path'
 import { scopesWithin } from '../../../protocol/registry/access/scope.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -7,6 +8,7 @@ import type { Terminal } from '../../terminal.js'
 import { entryIn, type FileEdit } from '../edits.js'
 import { type MachineClient, userMachine } from '../installed.js'
 import type { ConnectJournal } from '../journal.js'
+import { tokensIn } from '../secrets.js'
 import { refusalText } from './access.js'
 import type { SourceJudge, SourceVerdict } from './judge.js'
 import { readSettings } from './project.js'
@@ -86,10 +88,4 @@ async function verdictOnFile(
 
 async function scopesOf(token: string, url: string): Promise<string[]> {
   return (await new Client({ url, token }).call('GET /auth/me')).token?.scopes ?? []
-}
-
-/** Cairn's tokens in a text, also where it has them in Base64. */
-export function tokensIn(text: string): string[] {
-  const decoded = text.match(/[A-Za-z0-9+/]{60,}/g)?.map((run) => Buffer.from(run, 'base64').toString('latin1')) ?? []
-  return [text, ...decoded].join(' ').match(/cairn_[\w-]{43,49}/g) ?? []
 }
