@@ -137,8 +137,11 @@ function strangeAnswer({ status, headers }: NoTunnelError): WayFault {
   const word = (name: string) => /^[\w./-]{1,40}/.exec(String(headers[name] ?? ''))?.[0]
   const squidError = word('x-squid-error')
   const answer = `${word('server') ?? 'the server'} answers ${status}${squidError ? ` (${squidError})` : ''}`
-  if (status === 407 || (squidError && status === 403))
-    return { kind: proxyFault(status), detail: `the proxy refuses the request: ${answer}` }
+  if (status === 407 || squidError)
+    return {
+      kind: proxyFault(status),
+      detail: `the proxy ${status >= 500 ? 'cannot pass on' : 'refuses'} the request: ${answer}`,
+    }
   if (BAD_GATEWAY.includes(status)) return { kind: 'primary_down', detail: `${answer} in place of the primary` }
   return { kind: 'no_tunnel', detail: `the tunnel is not passed: ${answer}` }
 }
