@@ -139,7 +139,7 @@ describe('a primary that moves', () => {
       await restart(0, { join })
       const headers = { authorization: fleet.admin }
       assert.match(
-        await (await fetch(`http://127.0.0.1:${settings[0]?.port}/api/v1/admin/doctor`, { headers })).text(),
+        await (await fetch(`http://127.0.0.1:${settings[0]?.port}/api/v1/doctor`, { headers })).text(),
         reason,
       )
     }
