@@ -15,7 +15,7 @@ import { publishDocument } from '../support/npm-package.js'
 import { installing, openPluginServer, pluginSource } from '../support/plugin.js'
 import { openReceiver } from '../support/receiver.js'
 import { tar } from '../support/tar-writer.js'
-import { type Commands, StagedFleet } from './staged-fleet.js'
+import { Commands, StagedFleet } from './staged-fleet.js'
 
 let staged: StagedFleet
 let admin: Commands
@@ -194,6 +194,24 @@ describe('conditions', () => {
     await ci.run('release promote approved')
     assert.match(await ci.refused('release promote approved'), /cannot enter a3: 0 of 1 approval/)
     assert.match(await ann.refused('release approve approved'), /Only people who may publish in a3/)
+  })
+
+  it('the token with which package clients publish cannot approve a release', async () => {
+    await staged.stages('pc', ['npm'], '--approvals 1')
+    await staged.npm('npm-pc1', 'web', '1.0.0')
+    await admin.run('release create by-script npm-pc1/web@1.0.0')
+    const call = async <Answer>(token: string, method: string, path: string, body: object): Promise<Answer> => {
+      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+      const url = `${staged.fleet.primaryUrl}/api/v1/auth/${path}`
+      return (await (await fetch(url, { method, headers, body: JSON.stringify(body) })).json()) as Answer
+    }
+    const eve = await staged.user('eve', { 'npm-pc*': ['read', 'write'] })
+    const { token: login } = await call<{ token: { value: string } }>(eve.token, 'POST', 'machines', { name: 'laptop' })
+    const wanted = { items: [{ publishes: ['npm-pc2'] }] }
+    const { items } = await call<{ items: { value: string }[] }>(login.value, 'PUT', 'machine/tokens', wanted)
+    const script = new Commands(staged.fleet, items[0]?.value ?? '')
+    assert.match(await script.refused('release approve by-script'), /^4 .*not their package clients/)
+    await new Commands(staged.fleet, login.value).run('release approve by-script')
   })
 
   it('an approval ends with the right to give it: by a lost grant, a deny, a suspension or a deletion', async () => {

@@ -104,6 +104,7 @@ export class ReleaseRights {
     if (!user || isService(user) || user.imported?.robot)
       return 'Only people can approve a release, not service accounts.'
     if (isWorkload(principal)) return 'Only people can approve a release, not CI jobs.'
+    if (token?.machine?.role === 'client') return 'Only people can approve a release, not their package clients.'
     if (user.name === entries[0].by) return `You created ${name}, so somebody else must approve it.`
     if (approvers !== undefined && !user.groups.includes(approvers))
       return `Only members of the group ${approvers} can approve releases for ${stage.id}.`
