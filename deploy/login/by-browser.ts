@@ -12,6 +12,7 @@ import { browserCommand, openBrowser } from './open-browser.js'
 
 export const NO_PAGE = 'no_login_page'
 const LONGEST_WAIT_SECONDS = 1800
+const LONGEST_PAUSE_MS = 10_000
 
 export async function logInByBrowser(
   client: Client,
@@ -34,13 +35,19 @@ export async function logInByBrowser(
   }
 }
 
+/** The pause grows, because the waiting laptops of an office share one address, and its rate limit, with the people who approve them. */
+export function pollPauseMs(intervalSeconds: number, waitedMs: number): number {
+  return Math.max(1000, 1000 * (intervalSeconds || 1), Math.min(waitedMs / 5, LONGEST_PAUSE_MS))
+}
+
 async function decision(
   client: Client,
   { device_code, expires_in, interval }: ReplyOf<'POST /auth/browser'>,
 ): Promise<MachineLogin> {
-  const endMs = performance.now() + Math.min(expires_in, LONGEST_WAIT_SECONDS) * 1000
+  const startMs = performance.now()
+  const endMs = startMs + Math.min(expires_in, LONGEST_WAIT_SECONDS) * 1000
   while (performance.now() < endMs) {
-    await delay(1000 * (interval >= 1 ? interval : 1))
+    await delay(pollPauseMs(interval, performance.now() - startMs))
     try {
       return await client.call('POST /auth/browser/token', { body: { device_code } })
     } catch (error) {

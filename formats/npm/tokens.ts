@@ -53,6 +53,7 @@ export async function createToken(call: RouteCall<unknown>): Promise<Reply> {
   const { value, token } = await call.accounts.createToken(maker, {
     name: typeof sent.name === 'string' && sent.name !== '' ? sent.name : 'npm token',
     scopes,
+    sentWith: call.principal.token,
     ...(expiresInDays === undefined ? {} : { expiresInDays }),
   })
   return json({ ...describe(token), token: value, expires: token.expiresAt ?? null }, 201, NO_STORE)

@@ -8,9 +8,10 @@ import type { HttpRequest } from '../http/request.js'
 export interface Accounts {
   /** Checks a password and returns a new token's text. Throws `unauthenticated`. */
   login(user: string, password: string, tokenName: string): Promise<string>
+  /** `sentWith`: a token that came with the user's password. The new token is revoked with the machine of that one. */
   createToken(
     principal: Principal,
-    draft: { name: string; scopes: string[]; expiresInDays?: number },
+    draft: { name: string; scopes: string[]; expiresInDays?: number; sentWith?: TokenRecord | undefined },
   ): Promise<{ value: string; token: TokenRecord }>
   revokeToken(principal: Principal, idOrValue: string): Promise<boolean>
   /**

@@ -1,6 +1,7 @@
 /** The lifetimes of a machine's tokens, and of the log-ins that wait for a browser, on a clock that the tests move. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { pollPauseMs } from '../../deploy/login/by-browser.js'
 import { Directory, putToken } from '../../primary/people/accounts/directory.js'
 import { Tokens } from '../../primary/people/accounts/tokens.js'
 import { Machines } from '../../primary/people/machines/machines.js'
@@ -37,7 +38,7 @@ async function registry() {
       (id) => (Date.parse(directory.token(id)?.expiresAt ?? '') - START_MS) / DAY_MS,
     )
   }
-  return { directory, apiTokens, machines, holding, logIn, endsAfter }
+  return { clock, directory, apiTokens, machines, holding, logIn, endsAfter }
 }
 
 describe("the lifetimes of a machine's tokens", () => {
@@ -80,6 +81,28 @@ describe("the lifetimes of a machine's tokens", () => {
     await assert.rejects(machines.renew(holding(login)), /Only the log-in/)
     assert.equal((await machines.revoke(login.machine?.id ?? '', 'ann', 'ann')).length, 2)
   })
+
+  it('logging out with a login that was rotated still ends the tokens of the clients', async () => {
+    const { apiTokens, holding, machines, logIn } = await registry()
+    const login = await logIn()
+    await machines.setTokens(holding(login), [{ publishes: [] }])
+    const { token: successor } = await apiTokens.rotate(holding(login), login.id, { overlapMinutes: 60 })
+    await apiTokens.revoke(holding(login), login.id, false)
+    assert.deepEqual(apiTokens.list('ann'), [successor])
+  })
+
+  it('former logins count towards the most tokens of a user, until they have ended', async () => {
+    const { clock, directory, holding, machines, logIn } = await registry()
+    const login = await logIn()
+    const former = { ...login, replacedBy: login.id, expiresAt: new Date(START_MS + DAY_MS).toISOString() }
+    const many = Array.from({ length: 999 }, (_, i) => putToken({ ...former, id: String(i).padStart(32, '0') }))
+    await directory.commit(many, 'ann')
+    const again = () =>
+      machines.logIn(holding(), { ...LAPTOP, id: login.machine?.id }, { scopes: ['*'], role: 'login', overlaps: true })
+    await assert.rejects(again(), /1000 tokens already/)
+    clock.day = 2
+    await again()
+  })
 })
 
 describe('log-ins that wait for a browser', () => {
@@ -100,6 +123,11 @@ describe('log-ins that wait for a browser', () => {
     nowMs += 15 * 60_000
     assert.throws(() => waiting.find(code, 'ann'), /No machine waits/)
     assert.throws(() => waiting.collect(secret, 'login'), /expired/)
+  })
+
+  it('500 laptops that have waited for a minute stay within half of the default rate limit of their address', () => {
+    assert.equal(pollPauseMs(1, 0), 1000)
+    assert.ok(500 * (60_000 / pollPauseMs(1, 60_000)) <= 3000)
   })
 
   it('a flood from one address displaces only its own log-ins', () => {

@@ -40,7 +40,7 @@ export function machineTable(
   const rows = items.map(({ id, name, system, tokens, expires_at, last_used_at, last_used_from }) =>
     row(
       html`${name} <small>${system}</small>`,
-      tokens.toReversed().map((token) => html`<div>${tokenWords(token)}</div>`),
+      [...new Set(tokens.toReversed().map(tokenWords))].map((words) => html`<div>${words}</div>`),
       expires_at === null ? 'never' : Date.parse(expires_at) <= nowMs ? 'expired' : moment(expires_at),
       last_used_at === undefined ? 'never' : html`${ago(last_used_at, nowMs)} <small>${last_used_from}</small>`,
       administers &&

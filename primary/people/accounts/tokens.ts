@@ -18,6 +18,8 @@ export interface TokenDraft {
   scopes: string[]
   /** null: does not expire; undefined: the system default. */
   expiresInDays?: number | null | undefined
+  /** The token that was sent beside the password on which the principal rests. The new token belongs to its machine. */
+  sentWith?: TokenRecord | undefined
 }
 
 export interface Rotation {
@@ -81,7 +83,8 @@ export class Tokens {
     return this.#directory.turn.run(async () => {
       this.refuseTooMany(owner.name)
       const scopes = [...new Set(draft.scopes)]
-      const { steps, ...made } = this.prepare({ name: draft.name, user: owner.name, scopes }, days, held)
+      const machine = madeAt(draft.sentWith, owner.name)
+      const { steps, ...made } = this.prepare({ name: draft.name, user: owner.name, scopes, machine }, days, held)
       await this.#directory.commit(steps, principal.name)
       return made
     })
@@ -152,11 +155,12 @@ export class Tokens {
     })
   }
 
-  /** The present login of a machine takes its former ones with it, and the tokens of its package clients. */
-  #dropped({ id, user, machine, replacedBy }: TokenRecord): Step[] {
-    if (machine?.role !== 'login' || replacedBy !== undefined) return [dropToken(id)]
+  /** The last login of a machine takes its former ones with it, and the tokens of its package clients. It may have been rotated. */
+  #dropped({ id, user, machine }: TokenRecord): Step[] {
+    if (machine?.role !== 'login') return [dropToken(id)]
     const given = this.list(user).filter((one) => one.machine?.id === machine.id && one.machine.role !== 'made')
-    return given.map((one) => dropToken(one.id))
+    const present = given.find((one) => one.machine?.role === 'login' && one.replacedBy === undefined)
+    return present && present.id !== id ? [dropToken(id)] : given.map((one) => dropToken(one.id))
   }
 
   #make({ machine: given, ...of }: TokenFields, days: number | null, held: TokenRecord | undefined): MadeToken {

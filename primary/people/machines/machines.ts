@@ -82,7 +82,6 @@ export class Machines {
       const replaced = before.filter(
         (one) => one.machine.role === 'login' || (one.machine.role === 'client' && !scopesWithin(one.scopes, scopes)),
       )
-      if (replaced.length === 0) apiTokens.refuseTooMany(user.name)
       const machine: TokenMachine = {
         id: before[0]?.machine.id ?? randomUUID(),
         name: draft.name,
@@ -94,6 +93,8 @@ export class Machines {
       const fields = { name, user: user.name, scopes, machine }
       const { steps, ...made } = apiTokens.prepare(fields, this.lifetimeOf(draft), undefined)
       const ended = replaced.flatMap((one) => (overlaps ? this.#retired(one, made.token) : dropToken(one.id)))
+      const makesRoom = replaced.some((one) => !overlaps || this.#endOf(one) <= this.#parts.nowMs())
+      if (!makesRoom) apiTokens.refuseTooMany(user.name)
       await directory.commit([...ended, ...steps], user.name)
       return made
     })
@@ -180,11 +181,15 @@ export class Machines {
 
   #retired(login: TokenRecord, successor: TokenRecord): Step[] {
     const nowMs = this.#parts.nowMs()
-    const endMs = login.expiresAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(login.expiresAt)
+    const endMs = this.#endOf(login)
     if (endMs <= nowMs) return [dropToken(login.id)]
     if (login.replacedBy !== undefined) return []
     const expiresAt = new Date(Math.min(endMs, nowMs + DAY_MS)).toISOString()
     return [putToken({ ...login, expiresAt, replacedBy: successor.id })]
+  }
+
+  #endOf({ expiresAt }: TokenRecord): number {
+    return expiresAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(expiresAt)
   }
 
   #tokens(user: string, id: string | undefined): MachineToken[] {
