@@ -176,7 +176,9 @@ export const npmScript: Script = {
       run: async (place) => {
         const { name, password } = place.user
         const anonymous = { send: (url: string, init: SendOptions) => place.send(url, init) }
-        const browser = await anonymous.send(`${place.writeTo}/-/v1/login`, { method: 'POST', body: '{}' })
+        // In a CI job, npm is told to use the password instead of a browser.
+        const headers = { 'user-agent': 'npm/10.8.2 node/v20.18.1 linux x64 ci/gitlab' }
+        const browser = await anonymous.send(`${place.writeTo}/-/v1/login`, { method: 'POST', headers, body: '{}' })
         assert.ok(browser.status >= 400 && browser.status < 500)
         const attempt = (user: string, secret: string) => {
           const id = `org.couchdb.user:${user}`
