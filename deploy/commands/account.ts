@@ -4,6 +4,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client } from '../client.js'
 import { type Credential, credentialFor, loginToken, storeCredential } from '../credentials.js'
 import type { LoginFlags } from '../login/log-in.js'
+import { oneLoginAtATime } from '../login/one-at-a-time.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, registryUrl, settingsFor, type Terminal } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
@@ -26,7 +27,8 @@ export function loginCommand(terminal: Terminal): Command {
   return withLoginOptions(clientCommand('login', 'log this machine in, with a browser or a password')).action(
     async (flags: LoginFlags) => {
       const { values } = await settingsFor('client', { url: flags.url }, terminal)
-      await (await import('../login/log-in.js')).logIn(values.url[0] ?? '', flags, terminal)
+      const { replaceLogin } = await import('../login/former-login.js')
+      await oneLoginAtATime(flags, terminal, () => replaceLogin(values.url[0] ?? '', flags, terminal))
     },
   )
 }
@@ -62,11 +64,12 @@ export function logoutCommand(terminal: Terminal): Command {
     async (flags: ClientFlags) => {
       const url = await registryUrl(flags, terminal)
       const known = await credentialFor(url, terminal)
-      if (known) await revoke(url, known, terminal)
+      const wasRevoked = known !== undefined && (await revoke(url, known, terminal))
       await storeCredential(url, undefined, terminal)
       print(terminal, flags, { url, was_logged_in: known !== undefined }, () =>
         known ? `Logged out of ${url}` : `You were not logged in to ${url}`,
       )
+      if (known?.machine) (await import('../login/former-login.js')).explainLogout(url, wasRevoked, terminal)
     },
   )
 }
@@ -93,13 +96,16 @@ export function machineCommand(terminal: Terminal): Command {
   ])
 }
 
-async function revoke(url: string, login: Credential, terminal: Terminal): Promise<void> {
+/** Returns false if the registry no longer accepts the login. */
+async function revoke(url: string, login: Credential, terminal: Terminal): Promise<boolean> {
   const client = new Client({ url, token: await loginToken(login, terminal) })
-  try {
-    await client.call('DELETE /auth/tokens/{id}', { id: login.id })
-  } catch (error) {
-    // The token has expired or was revoked.
-    if (!(error instanceof RegistryError && ['missing', 'unauthenticated'].includes(error.kind))) throw error
-  }
+  const wasRevoked = await client.call('DELETE /auth/tokens/{id}', { id: login.id }).then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof RegistryError && ['missing', 'unauthenticated'].includes(error.kind)) return false
+      throw error
+    },
+  )
   if (login.token === undefined) await (await import('../login/keychain.js')).removeSecret(login.id, terminal)
+  return wasRevoked
 }

@@ -1,6 +1,7 @@
 /** The options of `cairn connect`. Its work is done in deploy/connect/, which is loaded only when the command runs. */
 import { type Command, Option } from 'commander'
 import type { ConnectFlags } from '../connect/flags.js'
+import { oneLoginAtATime } from '../login/one-at-a-time.js'
 import { isRunner, type Terminal } from '../terminal.js'
 import { withLoginOptions } from './account.js'
 import { clientCommand, repeatable } from './options.js'
@@ -40,11 +41,8 @@ export function connectCommand(terminal: Terminal, ended: (code: number) => void
   return withLoginOptions(command).action(async (flags: ConnectFlags & { check?: true; undo?: true }) => {
     if (flags.check) return ended(await (await import('../connect/check.js')).check(flags, terminal))
     const { connectMachine, undo } = await import('../connect/connect.js')
-    ended(
-      await (flags.undo ? undo : connectMachine)(flags, {
-        ...terminal,
-        interactive: terminal.interactive && !isRunner(terminal) && !flags.refresh,
-      }),
-    )
+    const interactive = terminal.interactive && !isRunner(terminal) && !flags.refresh
+    const work = () => (flags.undo ? undo : connectMachine)(flags, { ...terminal, interactive })
+    ended(await oneLoginAtATime(flags, terminal, work))
   })
 }

@@ -22,7 +22,10 @@ export async function loggedIn(
     if (flags.anonymous || session.source === 'variable') return session
     const usable = session.login ? await renewed(session, session.login, terminal) : await accepted(session)
     if (usable) return usable
-    if (!canAsk(flags, terminal)) return session
+    if (!canAsk(flags, terminal)) {
+      if (session.token === undefined) return session
+      throw new RegistryError('unauthenticated', 'The stored token is not valid any more; run `cairn login`')
+    }
   }
   return newlyLoggedIn(session, flags, terminal)
 }

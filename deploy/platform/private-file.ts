@@ -3,6 +3,7 @@
  * What protects a file depends on the real system, so these functions do not follow the `platform` that a test acts as.
  */
 import { execFileSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { chmodSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, relative } from 'node:path'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -21,13 +22,17 @@ const RENAME_PAUSE_MS = 100
 
 /** Replaces a file in one step. The new file is private before it holds anything. */
 export function writePrivateFile(path: string, text: string, home: Home): void {
-  const fresh = `${path}.new`
+  // Several commands may write at once, and none must rename the file that another has only begun.
+  const fresh = `${path}.${randomUUID()}.new`
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  rmSync(fresh, { force: true })
   writeFileSync(fresh, '', { mode: 0o600, flag: 'wx' })
-  makePrivate(fresh, home)
-  writeFileSync(fresh, text, { flag: 'r+', flush: true })
-  renameWhenFree(fresh, path)
+  try {
+    makePrivate(fresh, home)
+    writeFileSync(fresh, text, { flag: 'r+', flush: true })
+    renameWhenFree(fresh, path)
+  } finally {
+    rmSync(fresh, { force: true })
+  }
 }
 
 /** Makes a file or a folder private. On Windows, the files of such a folder inherit that. Throws if others may still read it. */

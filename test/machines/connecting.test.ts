@@ -1,6 +1,6 @@
 /** The tokens that `cairn connect` gives to package clients. */
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
+import { readFile, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { newHome } from '../clients/client.js'
@@ -8,6 +8,8 @@ import { cairnAt, type LaptopOptions, writeFiles } from '../deploy/connect/lapto
 import type { ConsoleSession } from '../support/console-session.js'
 import type { TestFleet } from '../support/fleet.js'
 import { approver, npmToken, officeFleet, PASSWORD, rightsOf, statusWith, storedLogin, succeedsAt } from './office.js'
+
+const BY_PASSWORD = ['--username', 'ann', '--password-stdin']
 
 describe('the tokens of package clients', () => {
   let fleet: TestFleet
@@ -81,6 +83,8 @@ describe('the tokens of package clients', () => {
     const home = await newHome(fleet.dir)
     await succeedsAt(home, args('--browser'), approver(ann, {}))
     assert.match((await cairnAt(home, args('--publish', 'other'))).output, /cairn login --publish/)
+    for (const things of ['machine', 'user'])
+      assert.match((await cairnAt(home, [things, 'list'])).output, /cairn login --admin/)
     const person = approver(ann, { publishes: 'other' })
     await succeedsAt(home, args('--publish', 'other', '--browser'), person)
     assert.match((await person.pages())[0] ?? '', /value="other" checked/)
@@ -120,6 +124,54 @@ describe('the tokens of package clients', () => {
     assert.deepEqual(await npmMay(home), ['read', 'team', 'other'])
     assert.ok((await rightsOf(token, fleet.primaryUrl)).includes('administer'))
     await succeedsAt(home, ['logout'])
+    assert.deepEqual(await rightsOf(token, fleet.primaryUrl), [])
+  })
+
+  it('jobs that share a home log in and connect at once, and a lock that a killed job has left stops none', async () => {
+    const home = await withPassword()
+    await writeFiles(home, { '.config/cairn/login.lock': '' })
+    await utimes(join(home, '.config/cairn/login.lock'), 0, 0)
+    const job = (i: number) =>
+      succeedsAt(home, [...(i % 2 ? args() : ['login', '--url', fleet.primaryUrl]), ...BY_PASSWORD], {
+        typed: PASSWORD,
+        environment: { CI: 'true' },
+      })
+    await Promise.all(Array.from({ length: 6 }, (_, i) => job(i)))
+    assert.deepEqual(await npmMay(home), ['read', 'team', 'other'])
+    assert.equal(await statusWith((await storedLogin(home)).token, 'POST', `${hamburg}/api/v1/auth/machine/renew`), 200)
+  })
+
+  it('a login that gives up publishing revokes that token, and says that the clients need a new one', async () => {
+    const home = await withPassword(['--publish', 'team'])
+    const logIn = (...more: string[]) =>
+      succeedsAt(home, ['login', '--url', fleet.primaryUrl, ...BY_PASSWORD, ...more], { typed: PASSWORD })
+    assert.doesNotMatch(await logIn(), /cairn connect/)
+    assert.match(await logIn('--no-publish'), /run `cairn connect`/)
+    assert.deepEqual(await npmMay(home), [])
+    await succeedsAt(home, args())
+    assert.deepEqual(await npmMay(home), ['read'])
+  })
+
+  it('logging in as another user, and out while suspended, say which tokens were not revoked', async () => {
+    const home = await withPassword()
+    await fleet.api('POST', '/api/v1/users', { username: 'bob', password: PASSWORD })
+    const asBob = ['login', '--url', fleet.primaryUrl, '--username', 'bob', '--password-stdin']
+    assert.match(await succeedsAt(home, asBob, { typed: PASSWORD }), /of ann on .* not been revoked.*cairn connect/s)
+    await fleet.api('PATCH', '/api/v1/users/bob', { is_disabled: true })
+    assert.match((await cairnAt(home, args())).output, /valid any more; run `cairn login`/)
+    assert.match(await succeedsAt(home, ['logout']), /nothing was revoked.*--undo/s)
+  })
+
+  it('a token from `npm token create` is revoked with the machine on which it was made', async () => {
+    const home = await withPassword()
+    const made = await fetch(`${hamburg}/repository/all/-/npm/v1/tokens`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${await npmToken(home, hamburg)}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ password: PASSWORD }),
+    })
+    const { token } = (await made.json()) as { token: string }
+    assert.ok((await rightsOf(token, fleet.primaryUrl)).includes('administer'))
+    await fleet.api('DELETE', `/api/v1/auth/machines/${(await storedLogin(home)).machine?.id}`)
     assert.deepEqual(await rightsOf(token, fleet.primaryUrl), [])
   })
 

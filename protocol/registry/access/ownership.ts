@@ -5,6 +5,7 @@
 
 import type { Principal } from '../../contract/records/principal.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { scopeAdvice } from './machine-advice.js'
 import { scopesAdminister, scopesWithin } from './scope.js'
 
 const EVERYTHING = ['*']
@@ -25,7 +26,9 @@ export function isRestricted({ token }: Pick<Principal, 'token'>): boolean {
 
 /** For what concerns the account as a whole. Throws `forbidden`. `action` completes "A token with restricted scopes cannot". */
 export function refuseRestricted(principal: Principal, action: string): void {
-  if (isRestricted(principal)) throw new RegistryError('forbidden', `A token with restricted scopes cannot ${action}`)
+  if (!isRestricted(principal)) return
+  const advice = scopeAdvice(principal.token, 'admin', '')
+  throw new RegistryError('forbidden', `A token with restricted scopes cannot ${action}${advice && `.${advice}`}`)
 }
 
 /** The scopes to keep with something that the principal makes. */

@@ -12,6 +12,7 @@ import { empty, json, type Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { notAllowed } from '../../http/status.js'
 import type { Gate } from '../../registry/access/gate.js'
+import { scopeAdvice } from '../../registry/access/machine-advice.js'
 import {
   accessRefused,
   noRepository,
@@ -160,11 +161,12 @@ function authorize(
 }
 
 function refuseOthers(access: AccessRequirement & string, principal: Principal, gate: Gate): void {
+  const advice = (): string => (principal.user?.admin ? scopeAdvice(principal.token, 'admin', '') : '')
   if (access === 'authenticated' && !principal.user) throw accessRefused(gate, principal, 'Only a user can do this.')
   if (access === 'auditor' && !gate.mayAudit(principal))
-    throw accessRefused(gate, principal, 'Only an administrator or an auditor can do this.')
+    throw accessRefused(gate, principal, `Only an administrator or an auditor can do this.${advice()}`)
   if (access === 'administrator' && !gate.mayAdminister(principal))
-    throw accessRefused(gate, principal, 'Only an administrator can do this.')
+    throw accessRefused(gate, principal, `Only an administrator can do this.${advice()}`)
   if (access === 'provisioner' && gate.provisionsFor(principal) === undefined && !gate.mayAdminister(principal))
     throw accessRefused(gate, principal, "Only an identity provider's own token can do this.")
 }
