@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { randomUUID, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { appendFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -81,6 +81,13 @@ describe('the small client after the primary was upgraded and has replaced its k
     const { code, output } = await laptop.sh(line.replace(node, await liar(t, offer)))
     assert.deepEqual([code, output], [1, 'The download has the wrong SHA-256, so nothing was installed.\n'])
     assert.ok(!existsSync(laptop.installed) && !existsSync(join(fleet.dir, 'ran')))
+  })
+
+  it("the line works on a laptop whose tokens in npm's settings have ended", async () => {
+    const revoked = await bareLaptop(fleet.dir)
+    const host = node.slice('http:'.length)
+    await appendFile(join(revoked.home, '.npmrc'), `${host}/:_auth=${btoa('token:ended')}\n${host}/:_authToken=ended\n`)
+    assert.equal((await revoked.sh(line)).output, 'cairn is installed.\n')
   })
 
   it('a line for a package that is no longer kept says what to do', async () => {

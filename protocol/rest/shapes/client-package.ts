@@ -12,15 +12,16 @@ export const clientOfferShape = clientOfferSchema
 
 /**
  * `node -e` has Node's modules as variables. `env` makes npm trust the system's authorities, as far as its Node can. A wrapper of npm may
- * print lines of its own beside the base64.
+ * print lines of its own beside the base64. `anonymous` blanks the user's tokens for this host, since the registry refuses one that has ended.
  */
 const SCRIPT = `
 const [,sum,url]=process.argv,
 cwd=fs.mkdtempSync(path.join(os.tmpdir(),'cairn-')),
 env={NODE_USE_SYSTEM_CA:1,NODE_EXTRA_CA_CERTS:[process.env.SSL_CERT_FILE||'/etc/ssl/certs/ca-certificates.crt','/etc/pki/tls/cert.pem'].find(fs.existsSync),...process.env},
+anonymous=['','Token'].map(k=>' '+JSON.stringify('--'+(url.slice(url.indexOf('/'))+'/:_auth'+k+'=').replace('//:_','/:_'))).join(''),
 npm=a=>child_process.execSync('npm '+a+' -g --no-update-notifier --fetch-retries=0 --registry='+JSON.stringify(url+'/api/v1/client/npm').replace('//api/v1','/api/v1'),{cwd,env,maxBuffer:3e7,stdio:'pipe'})+'';
 try{
-const b=Buffer.from(npm('view '+sum+' base64').match(/[A-Za-z0-9+/]{200,}/)+'','base64');
+const b=Buffer.from(npm('view '+sum+' base64'+anonymous).match(/[A-Za-z0-9+/]{200,}/)+'','base64');
 if(require('crypto').createHash('sha256').update(b).digest('hex')==sum)fs.writeFileSync(cwd+'/cairn.tgz',b);
 else throw Error('The download has the wrong SHA-256, so nothing was installed.');
 npm('install ./cairn.tgz --offline --ignore-scripts --no-audit');
