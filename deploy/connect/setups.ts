@@ -24,6 +24,9 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 const MAX_OTHER_SITES = 100
 const TOO_MANY_SITES = `Only ${MAX_OTHER_SITES} of the fleet's other addresses are set up for lock files. One name for all nodes has no such limit.`
 
+/** The code of the error for a client that cannot use its repository, whatever the user does. */
+export const UNFIT = 'unfit_client'
+
 const entrySchema = z.record(z.string(), z.unknown())
 
 export async function setupsOf(format: Format): Promise<readonly ClientSetup[]> {
@@ -50,7 +53,7 @@ function setupOf(format: Format, { name, connect }: PackageClient, preset: strin
         folder: machine.home,
         platform: machine.platform,
       }).find((one) => one.name === name)
-      if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`)
+      if (!client) throw new RegistryError('unsupported', `It cannot use the repository ${target.key}`, { code: UNFIT })
       const files = filesOf(client, target.token !== undefined, machine)
       const [first] = files
       if (first && otherSites.length < target.otherSites.length)
@@ -68,7 +71,8 @@ function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine)
     if (!places || (file.isOptional && !findPath(file, machine))) return []
     const path = pathOf(file, machine)
     if (syntax === 'whole') return { path, syntax, entries: [{ key: [], text: `${fileText(file, own)}\n` }] }
-    return { path, syntax, entries: own.flatMap((setting) => entriesOf(syntax, setting)) }
+    const needed = own.filter(({ when }) => when?.(machine) ?? true)
+    return { path, syntax, entries: needed.flatMap((setting) => entriesOf(syntax, setting)) }
   })
   const note = client.connect?.note
   return files.map((file) => (note && file === files.at(file.syntax === 'lines' ? 0 : -1) ? { ...file, note } : file))

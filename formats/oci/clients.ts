@@ -8,6 +8,7 @@ import {
   type ClientRepository,
   type ClientSetting,
   destinationsOf,
+  only,
   type PackageClient,
   type ValueSetting,
 } from '../../protocol/format/package-client.js'
@@ -30,6 +31,7 @@ const PODMAN_AUTH: ClientFile = {
 const PODMAN_REGISTRIES: ClientFile = { places: ['~/.config/containers/registries.conf.d/00-cairn-connect.conf'] }
 
 const helpersSchema = z.object({
+  auths: z.record(z.string(), z.object({ auth: z.string().optional() })).optional(),
   credsStore: z.string().optional(),
   credHelpers: z.record(z.string(), z.string()).optional(),
 })
@@ -63,6 +65,10 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
     publish: shell(`${name} tag image:latest ${pushed}`, `${name} push${option} ${pushed}`),
   })
   const note = `Name images ${images}/IMAGE. Mirrors and insecure registries are settings of Docker's daemon, which is left alone.`
+  // Images name the node at which they were pinned, and Docker has no mirrors for that. It cannot keep a log-in to a path.
+  const otherHosts = repository.otherSites
+    .map((site) => new URL(site))
+    .flatMap((url) => (url.pathname === '/' ? url.host : []))
   const isLinux = repository.platform === 'linux'
   const inMachine = `Name images ${images}/IMAGE. Podman reads mirrors and insecure registries in its virtual machine, which is left alone.`
   return [
@@ -73,11 +79,9 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
         { variable: 'CAIRN_IMAGES', value: images },
         // Docker has one log-in for each host.
         { ...entry(DOCKER_CONFIG, host, publishing?.token ?? token), command: `docker login ${host} ${credentials}` },
-        // Images name the node at which they were pinned, and Docker has no mirrors for that. It cannot keep a log-in to a path.
-        ...repository.otherSites
-          .map((site) => new URL(site))
-          .filter((url) => url.pathname === '/')
-          .map((url): ValueSetting => ({ ...entry(DOCKER_CONFIG, url.host, token), ifAbsent: true })),
+        ...otherHosts.map((other): ValueSetting => ({ ...entry(DOCKER_CONFIG, other, token), ifAbsent: true })),
+        // Podman takes the empty name for a helper, so hosts at which it has no log-in get it only if they need one.
+        ...only('connect', ...[host, ...(repository.isPublic ? [] : otherHosts)].map(withoutHelper)),
       ],
       connect: {
         programs: ['docker'],
@@ -121,10 +125,28 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   ]
 }
 
+/** Docker Desktop names one helper for all hosts. For a host whose own helper has no name, Docker reads the log-in in the file. */
+function withoutHelper(host: string): ValueSetting {
+  const when = (machine: UserMachine): boolean => Boolean(helpersOf(machine).credsStore) && !isInHelper(host, machine)
+  return { file: DOCKER_CONFIG, key: ['credHelpers', host], value: '', isCredential: true, when }
+}
+
+/** That log-in may have the right to push, and its token cannot be read, so it is not replaced. */
 function helperRefusal(host: string, machine: UserMachine): string | undefined {
-  const helpers = helpersSchema.safeParse(jsonIn(machine.read(pathOf(DOCKER_CONFIG, machine)))).data
-  const hasHelper = helpers?.credsStore || helpers?.credHelpers?.[host]
-  return hasHelper
-    ? `Docker keeps its credentials in a helper, so run \`docker login ${host}\` with a token as the password`
-    : undefined
+  if (!isInHelper(host, machine)) return undefined
+  const remedy = helpersOf(machine).credHelpers?.[host]
+    ? 'take the node out of credHelpers'
+    : `run \`docker logout ${host}\``
+  return `Docker keeps your log-in for this node in a helper. To replace it, ${remedy}, and connect again`
+}
+
+/** `docker login` leaves an empty entry in the file when it gives the credentials to the helper for all hosts. */
+function isInHelper(host: string, machine: UserMachine): boolean {
+  const { auths = {}, credsStore, credHelpers } = helpersOf(machine)
+  const isLoggedIn = [host, `https://${host}`].some((name) => auths[name] && !auths[name].auth)
+  return Boolean(credHelpers?.[host] ?? (credsStore && isLoggedIn))
+}
+
+function helpersOf(machine: UserMachine): z.output<typeof helpersSchema> {
+  return helpersSchema.safeParse(jsonIn(machine.read(pathOf(DOCKER_CONFIG, machine)))).data ?? {}
 }

@@ -62,6 +62,8 @@ export interface ValueSetting extends SettingScope {
   ifPresent?: true
   /** `cairn connect` only adds the entry, and leaves one that the user has made. */
   ifAbsent?: true
+  /** `cairn connect` writes the entry only on a machine for which this holds. */
+  when?: (machine: UserMachine) => boolean
 }
 
 export type SettingValue = string | boolean | readonly SettingValue[] | { readonly [name: string]: SettingValue }
