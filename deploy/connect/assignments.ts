@@ -8,6 +8,7 @@ import { type MachineClient, userMachine } from './installed.js'
 import type { ConnectJournal } from './journal.js'
 import { FilePlan } from './plan.js'
 import { type OfferedRepository, preferredRepository } from './repositories.js'
+import { UNFIT } from './setups.js'
 
 export interface ClientAssignment {
   client: MachineClient
@@ -25,6 +26,8 @@ export interface ClientDestination extends Pick<SetupTarget, 'site' | 'otherSite
 export interface PlannedClients {
   plan: FilePlan
   connected: string[]
+  /** The clients that can never use their repository. */
+  unfit: string[]
   /** Why the others are left alone. */
   notes: string[]
   hasMalformedFile: boolean
@@ -69,7 +72,13 @@ export function planClients(
   journal: ConnectJournal,
   terminal: Terminal,
 ): PlannedClients {
-  const planned: PlannedClients = { plan: new FilePlan(journal), connected: [], notes: [], hasMalformedFile: false }
+  const planned: PlannedClients = {
+    plan: new FilePlan(journal),
+    connected: [],
+    unfit: [],
+    notes: [],
+    hasMalformedFile: false,
+  }
   if (destination.authorities) planned.plan.add([destination.authorities])
   for (const one of assigned) {
     const { name, setup } = one.client
@@ -79,6 +88,7 @@ export function planClients(
       planned.connected.push(name)
     })
     if (refusal) planned.notes.push(`${name} is left alone. ${refusal.message}`)
+    if (refusal?.code === UNFIT) planned.unfit.push(name)
     planned.hasMalformedFile ||= refusal?.kind === 'invalid'
   }
   return planned

@@ -21,7 +21,8 @@ const HANDSHAKE_MS = 15_000
 export async function authoritiesFile(site: string, home: Home): Promise<SettingsFile | undefined> {
   const url = new URL(site)
   const path = join(cairnFolder(home), 'authorities.pem')
-  if (url.protocol !== 'https:' || !(existsSync(path) || (await isUnknownToNode(url)))) return undefined
+  if (url.protocol !== 'https:' || !(existsSync(path) || (await handshake(url)) === 'unknown authority'))
+    return undefined
   const all = await trustedAuthorities(process.env, process.platform)
   const distinct = new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem.replaceAll('\r', '')]))
   return {
@@ -32,13 +33,17 @@ export async function authoritiesFile(site: string, home: Home): Promise<Setting
   }
 }
 
-async function isUnknownToNode(url: URL): Promise<boolean> {
+/** `ca`: the authorities to accept. Default: those of Node. */
+export async function handshake(url: URL, ca?: string[]): Promise<'trusted' | 'unknown authority' | 'failed'> {
   const signal = deadline(HANDSHAKE_MS)
   const host = bareHost(url.hostname)
   const socket = await openTcp(url, await connections.proxyTo(url), signal).catch(() => undefined)
-  if (!socket) return false
-  const secure = connect({ socket, host, ...(isIP(host) === 0 && { servername: host }) })
+  if (!socket) return 'failed'
+  const secure = connect({ socket, host, ...(ca && { ca }), ...(isIP(host) === 0 && { servername: host }) })
   return once(secure, 'secureConnect', { signal })
-    .then(() => false, isUnknownAuthority)
+    .then(
+      () => 'trusted' as const,
+      (error) => (isUnknownAuthority(error) ? 'unknown authority' : 'failed'),
+    )
     .finally(() => secure.destroy())
 }

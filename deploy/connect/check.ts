@@ -8,11 +8,12 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { EXIT } from '../exit-code.js'
 import { print, type Terminal, tableOf } from '../terminal.js'
+import { assign } from './assignments.js'
 import { type KnownFleet, SourceJudge, type SourceVerdict } from './check/judge.js'
 import { checkedProject, readSettings } from './check/project.js'
 import { checkPublishing } from './check/publishing.js'
 import { asking, type MachineClient, machineClients, userMachine } from './installed.js'
-import { type ConnectJournal, readJournal } from './journal.js'
+import { type ConnectJournal, type LastConnection, readJournal } from './journal.js'
 import { tokensIn, withoutSecrets } from './secrets.js'
 import { machinesOf, openSession, type SessionFlags } from './session.js'
 
@@ -23,9 +24,9 @@ const AT_ONCE = 3
 export async function check(flags: SessionFlags & { client?: string[] }, terminal: Terminal): Promise<number> {
   const journal = readJournal(terminal)
   const named = flags.client ?? journal.connection?.clients
-  // The tools of download sites are not looked for on the PATH, so only those that were connected count.
-  const clients = (await machineClients(named, [], terminal)).filter(({ setup }) => named || setup.preset === undefined)
-  const judge = new SourceJudge(await knownFleet(flags, journal, terminal))
+  const clients = await (named ? machineClients(named, [], terminal) : installedClients(terminal))
+  const judge = new SourceJudge(await knownFleet(flags, journal, terminal), terminal)
+  if (!flags.client) clients.push(...(await installedSince(journal.connection, judge, terminal)))
   const queue = new ParallelQueue(AT_ONCE)
   const rowsOf = async (client: MachineClient): Promise<CheckedSource[]> => {
     const reading = await checkSources(client, judge, terminal)
@@ -49,6 +50,19 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
   )
   if (rows.some(({ state }) => state === 'elsewhere' || state === 'unusable')) return EXIT.found
   return rows.length > 0 && rows.every(({ state }) => state === 'ok') ? EXIT.ok : EXIT.unknown
+}
+
+/** The tools of download sites are not looked for on the PATH, so only those that were connected are checked. */
+async function installedClients(terminal: Terminal): Promise<MachineClient[]> {
+  return (await machineClients(undefined, [], terminal)).filter(({ setup }) => setup.preset === undefined)
+}
+
+/** The clients that connecting again would add. Until then they use their default sources. */
+async function installedSince(last: LastConnection, judge: SourceJudge, terminal: Terminal): Promise<MachineClient[]> {
+  if (!last || last.hasNamedClients) return []
+  const others = (await installedClients(terminal)).filter(({ name }) => !last.clients.includes(name))
+  if (others.length === 0) return []
+  return assign(others, await judge.offered(), last.repositories).assigned.map(({ client }) => client)
 }
 
 /** Only a machine that is not connected to the registry has to ask it for its addresses. */

@@ -109,8 +109,10 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
       ...place.remembered,
       ...{ fleet: session.health.fleet, registry: session.registry, url, hasNamedClients, network: networkMark() },
       repositories: [...new Set([...(flags.repository ?? []), ...assigned.map(({ repository }) => repository.key)])],
-      // A client that was left alone is remembered too, so that the check does not overlook it.
-      clients: [...new Set([...(before?.clients ?? []), ...assigned.map(({ client }) => client.name)])],
+      // A client that was left alone is remembered too, so that the check does not overlook it, unless nothing could mend that.
+      clients: [...new Set([...(before?.clients ?? []), ...assigned.map(({ client }) => client.name)])].filter(
+        (name) => !planned.unfit.includes(name),
+      ),
       token: session.login ? undefined : session.token,
       isAnonymous: flags.anonymous === true,
       allowsHttp: flags.allowHttp === true,

@@ -54,14 +54,14 @@ export async function machineClients(
 
 /** A client's own error is not passed on, because it may quote a token. */
 export function asking({ name, path }: MachineClient, terminal: Terminal): AskClient {
-  return (args, { variables, files = {}, mayFail } = {}) =>
+  return (args, { variables, folder = terminal.folder, files = {}, mayFail } = {}) =>
     withTemporaryFolder(async (scratch) => {
       if (path === undefined) throw new RegistryError('missing', `${name} is not on the PATH`)
       for (const [file, text] of Object.entries(files)) await writeFile(join(scratch, file), text)
       const line = args.map((arg) => arg.replace(SCRATCH, () => scratch))
       const start = invocation(path, line, terminal, variables)
       return new Promise<string>((resolve, reject) => {
-        execFile(start.file, start.args, { cwd: terminal.folder, ...start.options, ...LIMITS }, (error, out, err) => {
+        execFile(start.file, start.args, { cwd: folder, ...start.options, ...LIMITS }, (error, out, err) => {
           if (error && !mayFail)
             reject(
               new RegistryError(

@@ -50,7 +50,9 @@ export async function cargoSources(
     const name = Object.keys(registries).find((one) => indexOf(one) === index)
     const token = name && (variable(name, 'TOKEN') ?? credentials[name]?.token ?? registries[name]?.token)
     const args = ['search', '--limit=1', name ? `--registry=${name}` : `--index=${index}`, ABSENT]
-    const trial = { args, variables: { RUSTUP_AUTO_INSTALL: '0', CARGO_NET_RETRY: '0' } }
+    // Many upstreams have no search, and a node that is cut off cannot ask one. Without https, a 503 might be a proxy's.
+    const tolerated = address.startsWith('https:') ? /offers no search|\(status 503 / : /offers no search/
+    const trial = { args, tolerated, variables: { RUSTUP_AUTO_INSTALL: '0', CARGO_NET_RETRY: '0' } }
     return { address, authorization: token && `Bearer ${token.replace(/^Bearer /, '')}`, trial }
   }
 

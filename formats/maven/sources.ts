@@ -9,7 +9,6 @@ import {
   SCRATCH,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
 
 const ARTIFACT = `invalid.cairn:${ABSENT}:0`
 const LIST_REPOSITORIES = `def logIn = { try { it.credentials.with { password ? "$username:$password".bytes.encodeBase64() : 'none' } } catch (RuntimeException ignored) { 'other' } }
@@ -63,18 +62,25 @@ function serverLogIn(id: string, { home, environment, read }: UserMachine): stri
   return password && !/[{&]/.test(password) ? basicAuthorization(field(server, 'username') ?? '', password) : undefined
 }
 
+/** Where no build declares a repository, Gradle is asked about one that uses Maven Central. */
 export async function gradleSources(ask: AskClient): Promise<ClientSource[]> {
-  const args = ['--offline', ...GRADLE, '--init-script', `${SCRATCH}/list.gradle`, 'help']
-  const output = await ask(args, { files: { 'list.gradle': LIST_REPOSITORIES } })
-  const found = [...output.matchAll(/^cairn-source (http\S+) (\S+)/gm)].map(
-    ([, address = '', logIn = '']): ClientSource => {
-      if (logIn === 'other') return { address }
-      const pair = logIn === 'none' ? '' : logIn
-      return { address, authorization: pair ? `Basic ${pair}` : null, trial: gradleTrial(address, pair) }
-    },
-  )
-  if (found.length === 0) throw new RegistryError('missing', 'No build in this folder declares a repository')
-  return found
+  const own = await declaredRepositories(ask, [], {})
+  const usual = { 'settings.gradle': '', 'build.gradle': 'repositories { mavenCentral() }' }
+  return own.length > 0 ? own : declaredRepositories(ask, ['--project-dir', SCRATCH], usual)
+}
+
+async function declaredRepositories(
+  ask: AskClient,
+  options: string[],
+  build: Record<string, string>,
+): Promise<ClientSource[]> {
+  const args = ['--offline', ...GRADLE, ...options, '--init-script', `${SCRATCH}/list.gradle`, 'help']
+  const output = await ask(args, { files: { ...build, 'list.gradle': LIST_REPOSITORIES } })
+  return [...output.matchAll(/^cairn-source (http\S+) (\S+)/gm)].map(([, address = '', logIn = '']): ClientSource => {
+    if (logIn === 'other') return { address }
+    const pair = logIn === 'none' ? '' : logIn
+    return { address, authorization: pair ? `Basic ${pair}` : null, trial: gradleTrial(address, pair) }
+  })
 }
 
 function gradleTrial(address: string, logIn: string): ClientTrial {

@@ -29,12 +29,15 @@ export async function npmSources(
   machine: UserMachine,
   project: CheckedProject,
 ): Promise<ClientSource[]> {
-  const settings = settingsSchema.parse(JSON.parse(await ask(['config', 'list', '--json'], QUIET)))
+  // npm takes its settings and its lock file from the root of the project, and refuses `npm config` in a workspace.
+  const folder = program === 'npm' ? (await ask(['prefix'], QUIET)).trim() : project.folder
+  const question = { ...QUIET, folder }
+  const settings = settingsSchema.parse(JSON.parse(await ask(['config', 'list', '--json'], question)))
   // The JSON omits URLs with credentials, and the plain list names their keys.
-  for (const [name] of (await ask(['config', 'list'], QUIET)).matchAll(/^(?:@[^\s:]+:)?registry(?= =)/gm))
+  for (const [name] of (await ask(['config', 'list'], question)).matchAll(/^(?:@[^\s:]+:)?registry(?= =)/gm))
     settings[name] ??= 'an address that npm hides'
   const { userconfig = join(machine.home, '.npmrc'), globalconfig = [], 'replace-registry-host': replaced } = settings
-  const ofProject = projectFolders(project.folder, machine).map((folder) => join(folder, '.npmrc'))
+  const ofProject = projectFolders(folder, machine).map((one) => join(one, '.npmrc'))
   const credentials = readNpmSettings([ofProject, userconfig, globalconfig].flat().map(String), machine)
   const registries = registriesIn(settings)
   const ofRegistry = (address: string): string | undefined => {
@@ -42,7 +45,7 @@ export async function npmSources(
     // npm falls back to the credentials of its registry on the same host.
     return program === 'npm' && hostOf(main) === hostOf(address) ? authorizationBelow(credentials, main) : undefined
   }
-  const locked = lockedSources(program === 'npm' ? LOCK_FILES.npm : LOCK_FILES.pnpm, project).filter(
+  const locked = lockedSources(program === 'npm' ? LOCK_FILES.npm : LOCK_FILES.pnpm, project, folder).filter(
     ({ address }) => program !== 'npm' || (replaced !== 'always' && replaced !== hostOf(address).replace(/:\d+$/, '')),
   )
   return [...registries, ...locked].map((source) => {
@@ -56,7 +59,7 @@ export async function npmSources(
       '--fetch-retries=0',
       '--fetch-timeout=20000',
     ]
-    return { ...source, authorization: own ?? ofRegistry(address) ?? null, trial: { args, ...QUIET } }
+    return { ...source, authorization: own ?? ofRegistry(address) ?? null, trial: { args, ...question } }
   })
 }
 
@@ -69,9 +72,9 @@ export function registriesIn(settings: Record<string, unknown>): ClientSource[] 
   ]
 }
 
-export function lockedSources(name: RegExp, project: CheckedProject): ClientSource[] {
+export function lockedSources(name: RegExp, project: CheckedProject, folder?: string): ClientSource[] {
   return project
-    .files(name)
+    .files(name, folder)
     .flatMap(({ file, text }) => project.addressesIn(text).map((address) => ({ address, file })))
 }
 

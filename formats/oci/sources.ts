@@ -36,9 +36,11 @@ export async function podmanSources(
   machine: UserMachine,
   { site }: CheckedProject,
 ): Promise<ClientSource[]> {
+  // Buildah and skopeo read the same files, but cannot show their mirrors.
+  const [program] = /^(?:buildah|skopeo)/.exec(await ask(['--version'])) ?? []
   const registries = z
     .record(z.string(), z.unknown())
-    .parse(JSON.parse(await ask(['info', '--format', '{{json .Registries}}'])))
+    .parse(program ? {} : JSON.parse(await ask(['info', '--format', '{{json .Registries}}'])))
   const found = Object.entries(registries).flatMap(([scope, registry]) => {
     const first = mirroredSchema.safeParse(registry).data?.Mirrors[0]
     return first ? { address: `${first.Insecure ? 'http' : 'https'}://${first.Location}`, scope } : []
@@ -47,7 +49,14 @@ export async function podmanSources(
   const usual = [XDG_RUNTIME_DIR, machine.configHome, join(machine.home, '.config')].map((folder) =>
     join(folder, 'containers', 'auth.json'),
   )
-  return tried(site, found, REGISTRY_AUTH_FILE ? [REGISTRY_AUTH_FILE] : [...usual, dockerConfig(machine)], machine)
+  const authFiles = REGISTRY_AUTH_FILE ? [REGISTRY_AUTH_FILE] : [...usual, dockerConfig(machine)]
+  return tried(
+    site,
+    found,
+    authFiles,
+    machine,
+    program === 'skopeo' ? (image) => ['inspect', `docker://${image}`] : undefined,
+  )
 }
 
 function dockerConfig({ home, environment }: UserMachine): string {
@@ -59,6 +68,7 @@ function tried(
   mirrors: ClientSource[],
   authFiles: string[],
   machine: UserMachine,
+  pulling: (image: string) => string[] = (image) => ['pull', image],
 ): ClientSource[] {
   const sources = [...(site === undefined ? [] : [{ address: site }]), ...mirrors]
   if (sources.length === 0) throw new RegistryError('missing', 'It has no mirror, so the name of each image decides')
@@ -71,7 +81,7 @@ function tried(
       authorization === null
         ? /unauthorized|authentication required|access denied/
         : /name unknown|no repository|absent:0:? not found/
-    return { ...source, authorization, trial: { args: ['pull', `${host}/${ABSENT}/absent:0`], absent } }
+    return { ...source, authorization, trial: { args: pulling(`${host}/${ABSENT}/absent:0`), absent } }
   })
 }
 
@@ -79,7 +89,8 @@ function tried(
 function logInAt(places: string[], authFiles: string[], { read }: UserMachine): string | null | undefined {
   for (const path of authFiles) {
     const { auths, credsStore, credHelpers } = authFileSchema.parse(jsonIn(read(path)) ?? {})
-    if (credsStore || places.some((place) => credHelpers[place])) return undefined
+    if (places.some((place) => credHelpers[place]) || (credsStore && credHelpers[places.at(-1) ?? ''] !== ''))
+      return undefined
     const auth = places.map((place) => auths[place]?.auth).find(Boolean)
     if (auth) return `Basic ${auth}`
   }

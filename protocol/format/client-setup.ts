@@ -110,9 +110,18 @@ export interface ClientSource {
   authorization?: string | null | undefined
   /** A sentence that says why the client would fail, if its settings show that already. */
   problem?: string | undefined
-  /** What to tell the user if the client has no credentials there, and connecting again would not help. */
+  /** What to tell the user if the client has no credentials there or `address` is no URL, and connecting again would not help. */
   remedy?: string
   trial?: ClientTrial | undefined
+  /** For a client that cannot make a trial. Default: it is not known which certificates it accepts. */
+  trust?: ClientTrust
+}
+
+/** The certificate authorities that a client knows besides the public ones. */
+export interface ClientTrust {
+  hasSystemStore?: true
+  /** The variable that names a file with authorities. */
+  variable?: string
 }
 
 /** A command with which the client makes one request to a source, and to no other server. It is run only for addresses of the fleet. */
@@ -120,6 +129,8 @@ export interface ClientTrial extends Omit<ClientQuestion, 'mayFail'> {
   args: string[]
   /** The command asks for something that does not exist, and the client reports the registry's answer like this. Default: it succeeds. */
   absent?: RegExp
+  /** The command should succeed, but this error also shows that the node has accepted the client. */
+  tolerated?: RegExp
 }
 
 /** A name for trials, which no package should have. */
@@ -130,8 +141,8 @@ export interface CheckedProject {
   folder: string
   /** The URL of the node to which the machine is connected. */
   site: string | undefined
-  /** The folder's files whose names match, without their lines of comments. */
-  files(name: RegExp): { file: string; text: string }[]
+  /** The files of this or another folder whose names match, without their lines of comments. */
+  files(name: RegExp, folder?: string): { file: string; text: string }[]
   /** The distinct URLs of repositories that a text names. */
   addressesIn(text: string): string[]
 }
@@ -151,6 +162,8 @@ export type AskClient = (args: string[], options?: ClientQuestion) => Promise<st
 
 export interface ClientQuestion {
   variables?: Record<string, string>
+  /** Default: the folder in which the check runs. */
+  folder?: string
   /** Files to write into `SCRATCH` first, by name. */
   files?: Record<string, string>
   /** The client answers with an error, so both of its streams are returned whatever its exit code is. */

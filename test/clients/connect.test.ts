@@ -94,7 +94,9 @@ const CLIENTS: ConnectedClient[] = [
     project: { 'pom.xml': pom(`<parent>${ARTIFACT}</parent><artifactId>app</artifactId>`) },
     install: '-B validate',
   },
-  { name: 'gradle', client: program('gradle'), project: { 'build.gradle': 'repositories { mavenCentral() }' } },
+  // Without a build, the check makes one up. connect-trials.test.ts has a project's own.
+  { name: 'gradle', client: program('gradle') },
+  { name: 'skopeo', client: program('skopeo') },
 ]
 
 describe('clients after cairn connect', () => {
@@ -148,7 +150,8 @@ describe('clients after cairn connect', () => {
       await chmod(join(home, 'bin', name), 0o755)
       const java = [...JAVA_OPTIONS, `-Duser.home=${home}`].join(' ')
       const variables = {
-        PATH: `${home}/bin:${process.env.PATH}`,
+        // Podman would be asked in the place of skopeo.
+        PATH: name === 'skopeo' ? `${home}/bin` : `${home}/bin:${process.env.PATH}`,
         // A client that falls back to its public registry fails at once.
         HTTPS_PROXY: `http://127.0.0.1:${closedPort}`,
         NO_PROXY: '127.0.0.1',

@@ -1,10 +1,12 @@
 /** Decides whether a client can use a source: by the node's health, by the client's own credential, and by a request of the client itself. */
 import { type AskClient, authorizationIn, type ClientSource } from '../../../protocol/format/client-setup.js'
 import { Client } from '../../client.js'
+import type { Home } from '../../platform/home.js'
 import { type ProbeResult, probe } from '../probe.js'
 import { type OfferedRepository, offeredRepositories } from '../repositories.js'
 import { accessProblem, type ClientAccess } from './access.js'
 import { trialVerdict } from './trial.js'
+import { unaskedVerdict } from './unasked.js'
 
 export interface SourceVerdict {
   state: 'ok' | 'elsewhere' | 'unusable' | 'unknown'
@@ -32,11 +34,13 @@ export function siteOf(address: string, { sites }: KnownFleet): string | undefin
 
 export class SourceJudge {
   readonly fleet: KnownFleet
+  readonly #home: Home
   readonly #probes = new Map<string, Promise<ProbeResult>>()
   #known: Promise<OfferedRepository[]> | undefined
 
-  constructor(fleet: KnownFleet) {
+  constructor(fleet: KnownFleet, home: Home) {
     this.fleet = fleet
+    this.#home = home
   }
 
   async verdictOn(source: ClientSource, format: string, ask: AskClient): Promise<SourceVerdict> {
@@ -49,7 +53,7 @@ export class SourceJudge {
     if (source.file === undefined && site !== (this.fleet.connected ?? site)) return { ...node, state: 'elsewhere' }
     return {
       ...ofNode,
-      ...(await failureAt({ site, format, known: await this.#knownRepositories(site) }, source, ask)),
+      ...(await failureAt({ site, format, known: await this.#knownRepositories(site) }, source, ask, this.#home)),
     }
   }
 
@@ -68,15 +72,22 @@ export class SourceJudge {
     }
   }
 
-  /** The repositories as the token of `cairn connect` sees them, if it is still valid. */
-  async #knownRepositories(site: string): Promise<OfferedRepository[]> {
+  /** The repositories that `cairn connect` would choose from. If the node does not name them, the clients' own rows say why. */
+  async offered(): Promise<OfferedRepository[]> {
     const { connected, token } = this.fleet
-    if (site !== connected || token === undefined) return []
-    this.#known ??= offeredRepositories(new Client({ url: site, token }), []).catch(() => [])
+    if (connected === undefined || (await this.verdictOnNode(connected)).state !== 'ok') return []
+    this.#known ??= offeredRepositories(new Client({ url: connected, token }), []).catch(() => [])
     return this.#known
   }
 
-  #outside({ address, file }: ClientSource): SourceVerdict {
+  /** The repositories as the token of `cairn connect` sees them, if it is still valid. */
+  async #knownRepositories(site: string): Promise<OfferedRepository[]> {
+    const { connected, token } = this.fleet
+    return site === connected && token !== undefined ? this.offered() : []
+  }
+
+  #outside({ address, file, remedy }: ClientSource): SourceVerdict {
+    if (remedy !== undefined && !URL.canParse(address)) return { state: 'elsewhere', detail: remedy }
     const { whyIncomplete } = this.fleet
     if (whyIncomplete !== undefined && URL.canParse(address))
       return { state: 'unknown', detail: `The addresses of the fleet are not known. ${whyIncomplete}` }
@@ -88,6 +99,7 @@ async function failureAt(
   { site, format, known }: Pick<ClientAccess, 'site' | 'format' | 'known'>,
   source: ClientSource,
   ask: AskClient,
+  home: Home,
 ): Promise<SourceVerdict | undefined> {
   const { address, trial, remedy, authorization = authorizationIn(address) } = source
   const [first, second] = `${new URL(address).origin}${new URL(address).pathname}`.slice(site.length + 1).split('/')
@@ -105,6 +117,7 @@ async function failureAt(
   const tried = trial && (await trialVerdict(trial, ask, authorization ? undefined : (remedy ?? problem)))
   if (tried) return tried
   if (problem !== undefined) return { state: 'unknown', detail: 'It is not known with which credentials it logs in' }
+  if (source.trust) return unaskedVerdict(site, source.trust, home)
   if (trial || site.startsWith('http:')) return undefined
   return {
     state: 'unknown',

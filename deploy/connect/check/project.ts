@@ -29,10 +29,10 @@ export function checkedProject(folder: string, fleet: KnownFleet): CheckedProjec
   return {
     folder,
     site: fleet.connected,
-    files: (name) =>
-      readdirSync(folder)
+    files: (name, place = folder) =>
+      readdirSync(place)
         .filter((file) => name.test(file))
-        .map((file) => ({ file, text: withoutComments(readSettings(join(folder, file))) })),
+        .map((file) => ({ file, text: withoutComments(readSettings(join(place, file))) })),
     addressesIn: (text) => [
       ...new Set(text.match(/https?:\/\/[!#-&(-[\]-~[\]]+/g)?.flatMap((url) => repositoryOf(url, fleet))),
     ],

@@ -8,16 +8,15 @@ import { RECONNECT } from './access.js'
 import type { SourceVerdict } from './judge.js'
 
 const REFUSED = `The node or a proxy refuses its request; ${RECONNECT}`
+export const WRONG_PROXY =
+  'Its proxy does not lead to the node; compare its proxy settings with HTTPS_PROXY and NO_PROXY'
 /** The first one that matches counts. */
 const FAILURES: readonly [RegExp, detail: string][] = [
   [
     /CERT_|_CERT\b|UnknownIssuer|PKIX|x509|self.signed|SSL certificate|(?:peer|issuer|first|valid|verify) certificate|certificate (?:verif|path)/i,
     "It does not trust the node's certificate; name the authority in the client's own settings",
   ],
-  [
-    /\bE?407\b|proxy ?(?:error|connect|authentication)|tunnel/i,
-    'Its proxy does not lead to the node; compare its proxy settings with HTTPS_PROXY and NO_PROXY',
-  ],
+  [/\bE?407\b|proxy ?(?:error|connect|authentication)|tunnel/i, WRONG_PROXY],
   [/HTTP response to HTTPS client/, 'It insists on https, which the node lacks'],
   [/\bE?40[13]\b|unauthorized|token rejected|no token found|invalid authentication/i, REFUSED],
   [
@@ -28,7 +27,7 @@ const FAILURES: readonly [RegExp, detail: string][] = [
 
 /** Returns undefined if the node has answered the client as it should. */
 export async function trialVerdict(
-  { args, absent, ...question }: ClientTrial,
+  { args, absent, tolerated, ...question }: ClientTrial,
   ask: AskClient,
   whyRefused?: string,
 ): Promise<SourceVerdict | undefined> {
@@ -42,7 +41,7 @@ export async function trialVerdict(
     )
       return undefined
     const output = await ask(args, { ...question, mayFail: true })
-    if (absent?.test(output)) return undefined
+    if (absent?.test(output) || tolerated?.test(output)) return undefined
     const [, detail] = FAILURES.find(([pattern]) => pattern.test(output)) ?? []
     // A node that is cut off, or whose upstream is down, may answer like that for a name that it does not know.
     if (!detail && /\bE?50[234]\b/.test(output))

@@ -3,11 +3,11 @@
  * its own, which the user's shells read. It does that whether or not the tool is installed, since a new machine installs the tool that way.
  */
 import { shell } from '../../../protocol/format/client-guide.js'
+import type { ClientSource, ClientTrust } from '../../../protocol/format/client-setup.js'
 import {
   type ClientFile,
   type ClientRepository,
   type ClientSetting,
-  type ConnectSupport,
   only,
   type PackageClient,
 } from '../../../protocol/format/package-client.js'
@@ -19,6 +19,22 @@ type ToolOnPlatform = (platform: string) => PackageClient
 const NOT_ON_WINDOWS: Record<string, string> = {
   nvm: 'nvm for Windows is another program, which takes a mirror with `nvm node_mirror` and cannot log in',
   brew: 'Homebrew does not run on Windows',
+}
+const OF_SYSTEM: ClientTrust = { hasSystemStore: true, variable: 'SSL_CERT_FILE' }
+const OF_NODE: ClientTrust = { variable: 'NODE_EXTRA_CA_CERTS' }
+/** The others run in Java, whose store cannot be read, so only a public authority is certain. */
+const TRUST: Record<string, ClientTrust> = {
+  nvm: OF_SYSTEM,
+  mise: OF_SYSTEM,
+  'mise-node': OF_SYSTEM,
+  'mise-go': OF_SYSTEM,
+  rustup: OF_SYSTEM,
+  brew: OF_SYSTEM,
+  'node-gyp': OF_NODE,
+  playwright: OF_NODE,
+  cypress: OF_NODE,
+  'uv-python': { variable: 'SSL_CERT_FILE' },
+  deno: { variable: 'DENO_CERT' },
 }
 const DOWNLOADER_FLAG = 'common --experimental_downloader_config='
 /** Bazel takes a backslash for an escape, so this line is PowerShell's own. */
@@ -126,16 +142,24 @@ function tool(
             .map((one) => environment[one])
             .join(' '),
         )?.[0]
-        return addressesIn(environment[address]).map((one) => ({ ...one, authorization: token && `Bearer ${token}` }))
+        const remedy = `This shell lacks ${address}; open a new one`
+        return sourcesIn(environment[address], name).map((one) => ({
+          ...one,
+          authorization: token && `Bearer ${token}`,
+          ...(!environment[address] && { remedy }),
+        }))
       },
     },
   })
 }
 
-function addressesIn(value: string | undefined): Awaited<ReturnType<ConnectSupport['sources']>> {
+function sourcesIn(value: string | undefined, tool: string): ClientSource[] {
   // mise's replacements have the mirror's addresses as their values.
   const replacements = [...(value ?? '').matchAll(/:\s?"(http[^"]+)"/g)].map(([, address = '']) => address)
-  return (replacements.length > 0 ? replacements : [value || 'its own site']).map((address) => ({ address }))
+  return (replacements.length > 0 ? replacements : [value || 'its own site']).map((address) => ({
+    address,
+    trust: TRUST[tool] ?? {},
+  }))
 }
 
 /** Each address at an upstream, with its place in the repository. */
@@ -179,7 +203,7 @@ function bazel(repository: ClientRepository): PackageClient {
       programs: ['bazel', 'bazelisk'],
       sources: async (_, { home, read }) => {
         const rules = read(`${home}/.bazelrc`).includes(DOWNLOADER_FLAG) ? read(`${home}/.bazel-downloader`) : ''
-        return addressesIn(/ (http\S+)\$1$/m.exec(rules)?.[1])
+        return sourcesIn(/ (http\S+)\$1$/m.exec(rules)?.[1], 'bazel')
       },
     },
   }

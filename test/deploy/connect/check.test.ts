@@ -1,15 +1,18 @@
 /** `cairn connect --check` with the real npm. test/clients/connect.test.ts has the other clients. */
 import assert from 'node:assert/strict'
-import { readFile, writeFile } from 'node:fs/promises'
+import { execFileSync } from 'node:child_process'
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { unaskedVerdict } from '../../../deploy/connect/check/unasked.js'
 import { readJournal } from '../../../deploy/connect/journal.js'
 import { FilePlan } from '../../../deploy/connect/plan.js'
 import { setupsOf } from '../../../deploy/connect/setups.js'
 import { formats } from '../../../formats/index.js'
-import { environment, newHome } from '../../clients/client.js'
+import { environment, newHome, program } from '../../clients/client.js'
 import { type TestFleet, testFleet } from '../../support/fleet.js'
 import { freePort } from '../../support/ports.js'
+import { tlsFront } from '../../support/tls-front.js'
 import { connectAt, setupTarget, userMachine, writeFiles } from './laptop.js'
 
 describe('the check of a connected machine', () => {
@@ -54,8 +57,9 @@ describe('the check of a connected machine', () => {
       edit: async (old: string | RegExp, text: string) =>
         writeFile(npmrc, (await readFile(npmrc, 'utf8')).replace(old, text)),
       /** The exit code and the rows. */
-      check: async (variables: Record<string, string> = {}) => {
+      check: async (variables: Record<string, string> = {}, folder = home) => {
         const { code, output } = await connectAt(home, ['--check'], {
+          folder,
           environment: { ...environment(home), ...variables },
         })
         assert.doesNotMatch(output, /cairn_/)
@@ -95,6 +99,32 @@ describe('the check of a connected machine', () => {
     )
   })
 
+  it("reads the root's lock file in a workspace of npm", async () => {
+    const { home, check } = await laptop()
+    await writeFiles(home, {
+      'app/package.json': '{"workspaces":["part"]}',
+      'app/package-lock.json': '{"resolved":"https://madrid.invalid/repository/own/a/-/a-1.0.0.tgz"}',
+      'app/part/package.json': '{"name":"part"}',
+    })
+    assert.match(await check({}, join(home, 'app', 'part')), /^8 npm .* ok\n.*package-lock.*madrid.* elsewhere/)
+  })
+
+  it('fails for a client that was installed after connecting, if there is a repository for it', async () => {
+    const home = await newHome(fleet.dir)
+    const PATH = join(home, 'bin')
+    await mkdir(PATH)
+    for (const name of ['node', 'npm']) await symlink(program(name).command?.[0] ?? name, join(PATH, name))
+    const options = { environment: { ...environment(home), PATH, CAIRN_TOKEN: reads } }
+    await connectAt(home, ['--url', node, '--repository', 'all'], options)
+    const install = (name: string) => writeFile(join(PATH, name), '#!/bin/sh\necho 1.4.0', { mode: 0o755 })
+    await install('cargo')
+    assert.equal((await connectAt(home, ['--check'], options)).code, 0)
+    await install('bun')
+    await writeFiles(home, { '.bunfig.toml': '[install]\nregistry = "https://other.invalid/"' })
+    const { code, output } = await connectAt(home, ['--check'], options)
+    assert.match(`${code} ${output}`, /^8 .*\nnpm .* ok\nbun .* elsewhere\n$/)
+  })
+
   it('fails if the token for publishing was replaced by one that reads, or was revoked', async () => {
     const { id, value } = await newToken('read', 'write:own')
     const [replaced, revoked] = [await laptop(value), await laptop(value)]
@@ -118,5 +148,42 @@ describe('the check of a connected machine', () => {
       `${code} ${output}`,
       /^9 .*\nnpm .* unknown: The addresses of the fleet are not known. There is no reply/,
     )
+  })
+})
+
+describe('the check of the tools of a private download site', () => {
+  let fleet: TestFleet
+  before(async () => {
+    fleet = await testFleet({ primary: { upstreamAllow: ['127.0.0.1'] } })
+    const upstream_url = `${fleet.primaryUrl}/none/`
+    const fields = { format: 'generic', repo_type: 'remote', is_public: false, upstream_url }
+    await fleet.api('POST', '/api/v1/repositories', { ...fields, key: 'node', settings: { preset: 'node' } })
+  })
+  after(() => fleet.close())
+
+  it('asks for a new shell, passes in one, and leaves out a tool that can never log in', async () => {
+    const home = await newHome(fleet.dir)
+    const made = await fleet.api('POST', '/api/v1/auth/tokens', { name: 'laptop', scopes: ['read'] })
+    const CAIRN_TOKEN = (made as { value: string }).value
+    const connected = await connectAt(home, ['--url', fleet.primaryUrl], { environment: { CAIRN_TOKEN } })
+    assert.match(connected.output, /node-gyp is left alone/)
+    assert.match((await connectAt(home, ['--check'])).output, /elsewhere: This shell lacks NVM_NODEJS_ORG_MIRROR/)
+    const exported = execFileSync('/bin/sh', ['-c', '. ./.profile; /usr/bin/env'], { cwd: home, env: { HOME: home } })
+    const variables = Object.fromEntries(
+      String(exported)
+        .split('\n')
+        .map((line) => line.split(/=(.*)/)),
+    )
+    const { code, output } = await connectAt(home, ['--check'], { environment: variables })
+    assert.equal(code, 0, output)
+  })
+
+  it('accepts a certificate only from an authority that the tool knows', async (t) => {
+    const front = await tlsFront(fleet.dir, fleet.primaryUrl)
+    t.after(() => front.close())
+    const verdict = (environment: Record<string, string>) =>
+      unaskedVerdict(front.url, { variable: 'TOOL_CA' }, { home: fleet.dir, environment, platform: process.platform })
+    assert.equal(await verdict({ TOOL_CA: front.certificate }), undefined)
+    assert.match((await verdict({ SSL_CERT_FILE: front.certificate }))?.detail ?? '', /name it in TOOL_CA/)
   })
 })
