@@ -7,12 +7,7 @@ import { type OfferedRepository, offeredRepositories } from '../repositories.js'
 import { accessProblem, type ClientAccess } from './access.js'
 import { trialVerdict } from './trial.js'
 import { unaskedVerdict } from './unasked.js'
-
-export interface SourceVerdict {
-  state: 'ok' | 'elsewhere' | 'unusable' | 'unknown'
-  node?: string
-  detail?: string
-}
+import type { SourceVerdict } from './verdict.js'
 
 export interface KnownFleet {
   id?: string

@@ -10,8 +10,9 @@ import { type MachineClient, userMachine } from '../installed.js'
 import type { ConnectJournal } from '../journal.js'
 import { tokensIn } from '../secrets.js'
 import { refusalText } from './access.js'
-import type { SourceJudge, SourceVerdict } from './judge.js'
+import type { SourceJudge } from './judge.js'
 import { readSettings } from './project.js'
+import type { SourceVerdict } from './verdict.js'
 
 type PublishingRow = SourceVerdict & { scope: string; address: string }
 

@@ -5,7 +5,7 @@
 import type { AskClient, ClientTrial } from '../../../protocol/format/client-setup.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { RECONNECT } from './access.js'
-import type { SourceVerdict } from './judge.js'
+import type { SourceVerdict } from './verdict.js'
 
 const REFUSED = `The node or a proxy refuses its request; ${RECONNECT}`
 export const WRONG_PROXY =

@@ -7,8 +7,8 @@ import { ProxyError, proxyFor } from '../../../protocol/runtime/outbound/proxy.j
 import { connections } from '../../connections.js'
 import { type Home, variable } from '../../platform/home.js'
 import { handshake } from '../authorities.js'
-import type { SourceVerdict } from './judge.js'
 import { WRONG_PROXY } from './trial.js'
+import type { SourceVerdict } from './verdict.js'
 
 /** Returns undefined if the client would reach the node. */
 export async function unaskedVerdict(site: string, trust: ClientTrust, home: Home): Promise<SourceVerdict | undefined> {
