@@ -3,6 +3,7 @@
 import { addressTag } from '../../protocol/contract/wire/primary-address.js'
 import { ok, warning } from '../../protocol/process/doctor/examine.js'
 import type { AddressProblem } from '../../protocol/process/doctor/moved-primary.js'
+import { refusedTunnel } from '../../protocol/process/doctor/way-faults.js'
 import { errorFields } from '../../protocol/process/observe/log.js'
 import { SerialQueue } from '../../protocol/runtime/turn.js'
 import { type NodeProcessParts, nodeFeature } from '../feature.js'
@@ -64,6 +65,7 @@ export const linkFeature = nodeFeature({
     primary: link.reachable ? 'reachable' : 'unreachable',
     connection: link.ways.known.way && wayName(link.ways.known.way),
     connection_fault: link.reachable ? undefined : link.ways.failure?.first.kind,
+    tunnel_refusal: link.ways.refusal?.status,
     address_problem: link.reachable ? addressProblem({ link, primaryAddresses }) : undefined,
     round_trip_ms: roundTrip.ms === undefined ? null : Math.round(roundTrip.ms),
     clock_skew_seconds: Math.round(link.skewMs / 1000),
@@ -94,6 +96,10 @@ async function openLink({ settings, own, log, life }: NodeProcessParts): Promise
       .catch((error: unknown) => log.warn(errorFields(error), 'the way to the primary was not saved'))
   }
   ways.onFailure = ({ message, remedy }) => log.warn({ reason: message, remedy }, 'no way leads to the primary')
+  ways.onRefusal = ({ status }) => {
+    const { text, remedy } = refusedTunnel(status)
+    log.warn({ reason: text, remedy }, 'a tunnel was refused')
+  }
   return link
 }
 

@@ -6,12 +6,14 @@ import type { Socket } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
 import type { buildConnector } from 'undici'
 import { type ANY_KEY, type PinnedOptions, pinned } from '../../protocol/contract/trust/pinned.js'
+import type { NoTunnelError } from '../../protocol/http/tunnel/outer-connection.js'
 import { type Tunnels, tunnelsTo } from '../../protocol/http/tunnel/tunnels.js'
 import type { ConnectionSettings } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { parseProxy } from '../../protocol/runtime/outbound/proxy.js'
+import { type OutboundProxy, parseProxy } from '../../protocol/runtime/outbound/proxy.js'
 import { openTcp } from '../../protocol/runtime/outbound/sockets.js'
 import { firstWay } from './first-way.js'
+import { ProxyLogins } from './proxy-logins.js'
 import { addressOf, isSameWay, NoWayError, type Way, waysTo } from './ways.js'
 
 export interface KnownWays {
@@ -34,11 +36,18 @@ type Pin = string | typeof ANY_KEY
 const SEARCH_AGAIN_MS = 5_000
 /** A node in a tunnel, or at a former address, tries the better ways again after the first time, which doubles up to the second. */
 const [FIRST_LOOK_BACK_MS, LONGEST_LOOK_BACK_MS] = [60_000, 3_600_000]
+/** A proxy may first have to ask a directory, or wait five seconds for a name server that is down. */
+const PROXY_OPEN_MS = 8_000
+/** Filters and limits answer with these. Other answers in the primary's place also come when it restarts. */
+const FILTERED = [403, 413, 429]
+const REFUSAL_KEPT_MS = 3_600_000
 
 export class WayFinder {
   readonly #settings: ConnectionSettings
   readonly #nowMs: () => number
   readonly #tunnels = new Map<string, Tunnels>()
+  readonly #logins: ProxyLogins
+  #refusal: { error: NoTunnelError; atMs: number } | undefined
   #known: KnownWays
   #failure: NoWayError | undefined
   #search: Promise<unknown> | undefined
@@ -49,6 +58,8 @@ export class WayFinder {
   onLearned: () => void = () => undefined
   /** Called when a search has failed for other reasons than the one before. */
   onFailure: (failure: NoWayError) => void = () => undefined
+  /** Called when `refusal` has appeared. */
+  onRefusal: (refusal: NoTunnelError) => void = () => undefined
 
   constructor({
     settings = { kind: 'auto' },
@@ -58,6 +69,7 @@ export class WayFinder {
     this.#settings = settings
     this.#known = known
     this.#nowMs = nowMs
+    this.#logins = new ProxyLogins(nowMs)
   }
 
   get known(): KnownWays {
@@ -67,6 +79,11 @@ export class WayFinder {
   /** Why the last search found no way; undefined once a connection has succeeded. */
   get failure(): NoWayError | undefined {
     return this.#failure
+  }
+
+  /** The answer with which a filter or a limit has ended an open tunnel within the last hour. */
+  get refusal(): NoTunnelError | undefined {
+    return this.#refusal && this.#nowMs() - this.#refusal.atMs < REFUSAL_KEPT_MS ? this.#refusal.error : undefined
   }
 
   /** Replaces the addresses. New ones are tried at the next opportunity. */
@@ -92,11 +109,15 @@ export class WayFinder {
   /** A connector that takes only this way. */
   connectorOn(way: Way, port: URL, pin: Pin, options: PinnedOptions = {}): buildConnector.connector {
     const { tunnel, isProxied } = way
-    const throughProxy = (signal: AbortSignal) => openTcp(new URL(way.port ?? port), this.#proxyOf(way), signal)
+    const throughProxy = (signal: AbortSignal) => {
+      const [target, proxy] = [new URL(way.port ?? port), this.#proxyOf(way)]
+      return this.#attempt(target, proxy, () => openTcp(target, proxy, signal))
+    }
     const inTunnel = (url: string) => async (signal: AbortSignal) => this.#tunnelsTo(url, way).open(signal)
     return pinned(pin, {
       ...options,
       open: tunnel === undefined ? (isProxied ? throughProxy : undefined) : inTunnel(tunnel),
+      openMs: isProxied ? PROXY_OPEN_MS : undefined,
     })
   }
 
@@ -220,9 +241,26 @@ export class WayFinder {
 
   #tunnelsTo(url: string, way: Way): Tunnels {
     const key = keyOf(way)
-    const tunnels = this.#tunnels.get(key) ?? tunnelsTo(new URL(url), this.#proxyOf(way))
+    const [target, proxy] = [new URL(url), this.#proxyOf(way)]
+    const tunnels =
+      this.#tunnels.get(key) ??
+      tunnelsTo(target, proxy, {
+        attempt: (open) => this.#attempt(target, proxy, open),
+        onRefusal: (error) => this.#noteRefusal(error),
+      })
     this.#tunnels.set(key, tunnels)
     return tunnels
+  }
+
+  #attempt(target: URL, proxy: OutboundProxy | undefined, open: () => Promise<Socket>): Promise<Socket> {
+    return proxy?.authorization === undefined ? open() : this.#logins.attempt(target, open)
+  }
+
+  #noteRefusal(error: NoTunnelError): void {
+    if (!FILTERED.includes(error.status)) return
+    const isNew = this.refusal === undefined
+    this.#refusal = { error, atMs: this.#nowMs() }
+    if (isNew) this.onRefusal(error)
   }
 
   #proxyOf({ isProxied }: Way) {

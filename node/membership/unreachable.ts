@@ -18,7 +18,8 @@ export function unreachableError(url: string, source: keyof typeof SOURCES, caus
   const sentences = [failure.message, failure.remedy, ...(isPortMissed ? [SOURCES[source], ONLY_443] : [])]
   return new RegistryError('unavailable', sentences.join('. '), {
     cause,
-    code: 'cut_off',
+    // systemd starts a node again after any other exit code, until the proxy's directory locks the account.
+    code: kind === 'proxy_password' ? 'usage' : 'cut_off',
     manualPage: 'nodes/networks',
   })
 }

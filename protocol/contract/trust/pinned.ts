@@ -36,6 +36,8 @@ export interface PinnedOptions {
   allowH2?: boolean
   /** Gives up when its signal is aborted. Default: a TCP connection to the host and port. */
   open?: ((signal: AbortSignal) => Promise<Carrier>) | undefined
+  /** How long `open` may take. Default: as long as a handshake may be silent. */
+  openMs?: number | undefined
   clock?: Pick<TimerClock, 'after'>
 }
 
@@ -59,7 +61,7 @@ export const ANY_KEY = Symbol('any key')
  */
 export function pinned(
   pin: string | typeof ANY_KEY,
-  { handshakes, allowH2 = false, open, clock = wallClock }: PinnedOptions = {},
+  { handshakes, allowH2 = false, open, openMs = SILENCE_MS, clock = wallClock }: PinnedOptions = {},
 ): buildConnector.connector {
   // A resumed TLS session shows no certificate, so sessions are never resumed.
   const secure = buildConnector({
@@ -89,7 +91,7 @@ export function pinned(
       callback(...result)
     }
     const progress = () => (carrier ? 1 + handshake.bytesRead : 0)
-    const stopWatching = watchProgress(progress, clock, () =>
+    const stopWatching = watchProgress(progress, openMs, clock, () =>
       carrier ? end(new HandshakeTimeoutError(true), null) : late.abort(),
     )
     handshakes?.add(handshake)
@@ -129,14 +131,19 @@ function pinOf(socket: Socket | TLSSocket): string | undefined {
 }
 
 /** Time is counted in looks, so that a pause of this process does not count against the server. Returns a function that ends the watch. */
-function watchProgress(progress: () => number, clock: Pick<TimerClock, 'after'>, onTimeout: () => void): () => void {
+function watchProgress(
+  progress: () => number,
+  openMs: number,
+  clock: Pick<TimerClock, 'after'>,
+  onTimeout: () => void,
+): () => void {
   let [reached, waitedMs, heardMs] = [0, 0, 0]
   const look = (): void => {
     // The connection has opened at some time since the last look.
     if (reached === 0 && progress() === 1) [reached, heardMs] = [1, waitedMs]
     waitedMs += LOOK_MS
     if (progress() > reached) [reached, heardMs] = [progress(), waitedMs]
-    if (waitedMs - heardMs >= SILENCE_MS || waitedMs >= LONGEST_HANDSHAKE_MS) onTimeout()
+    if (waitedMs - heardMs >= (reached === 0 ? openMs : SILENCE_MS) || waitedMs >= LONGEST_HANDSHAKE_MS) onTimeout()
     else cancel = clock.after(LOOK_MS, look)
   }
   let cancel = clock.after(LOOK_MS, look)

@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { RegistryError } from '../../runtime/errors.js'
 import { Pulse } from '../../runtime/pulse.js'
+import { clientNetwork } from '../address.js'
 import type { HttpHandler } from '../dispatcher.js'
 import { relayedEngine } from '../engine/node.js'
 import { type Listening, type ServeOptions, serve } from '../engine/server.js'
@@ -40,6 +41,7 @@ export class TunnelEntrance {
   readonly #byClient = new Map<string, Set<Passage>>()
   /** The address of each tunnel's client, by the port that its socket connects from. */
   readonly #clients = new Map<number | undefined, string>()
+  readonly #piecesByClient = new Map<string, number>()
   readonly #emptied = new Pulse()
   /** The twin is opened for the first tunnel. */
   #port: Promise<Listening> | undefined
@@ -90,10 +92,10 @@ export class TunnelEntrance {
       throw error
     })
     const { port } = await this.#port
-    this.#makeRoomFor(remote)
+    this.#makeRoomFor(clientNetwork(remote))
     const socket = connect({ host: LOOPBACK, port, noDelay: true })
     const [id, passage] = [randomBytes(16).toString('base64url'), new Passage(socket)]
-    socket.once('close', this.#register(id, remote, passage))
+    socket.once('close', this.#register(id, clientNetwork(remote), passage))
     try {
       await once(socket, 'connect', { signal })
       const { localPort } = socket
@@ -130,15 +132,27 @@ export class TunnelEntrance {
     newest.close()
   }
 
-  /** Pieces that wait for earlier ones get only half of the places, since those earlier ones need a place too. */
-  async #write(passage: Passage, offset: number, { body, signal }: HttpRequest): Promise<boolean> {
-    if (this.#pieces >= this.#limits.pieces / (offset > passage.writtenBytes ? 2 : 1)) return false
-    this.#pieces++
+  /**
+   * A client gets a place only while it holds fewer than are free, so that slow bodies from one address cannot lock the others out. Pieces
+   * that wait for earlier ones leave a quarter of the places alone, since those earlier ones need a place too.
+   */
+  async #write(passage: Passage, offset: number, { body, signal, remote }: HttpRequest): Promise<boolean> {
+    const client = clientNetwork(remote)
+    const free = this.#limits.pieces * (offset > passage.writtenBytes ? 0.75 : 1) - this.#pieces
+    if ((this.#piecesByClient.get(client) ?? 0) >= free) return false
+    this.#countPiece(client, 1)
     try {
       return await passage.write(offset, body, signal)
     } finally {
-      this.#pieces--
+      this.#countPiece(client, -1)
     }
+  }
+
+  #countPiece(client: string, change: 1 | -1): void {
+    const own = (this.#piecesByClient.get(client) ?? 0) + change
+    this.#pieces += change
+    if (own > 0) this.#piecesByClient.set(client, own)
+    else this.#piecesByClient.delete(client)
   }
 }
 

@@ -4,7 +4,8 @@
  */
 import type { Socket } from 'node:net'
 import { deadline } from '../../runtime/deadline.js'
-import { brokenOff, OuterConnection } from './outer-connection.js'
+import { brokenOff, type NoTunnelError, OuterConnection } from './outer-connection.js'
+import { MAX_PIECE_BYTES } from './wire.js'
 
 export type OpenSocket = (signal: AbortSignal) => Promise<Socket>
 
@@ -27,8 +28,13 @@ export class OuterPool {
   #opening = 0
   #sending = 0
   #roundTripMs = 0
+  /** It shrinks when a balancer refuses a piece as too large. */
+  mostPieceBytes = MAX_PIECE_BYTES
+  /** Called when an open tunnel has ended because something else has answered in the primary's place. */
+  readonly onRefusal: (refusal: NoTunnelError) => void
 
-  constructor(url: URL, openSocket: OpenSocket) {
+  constructor(url: URL, openSocket: OpenSocket, onRefusal: OuterPool['onRefusal']) {
+    this.onRefusal = onRefusal
     this.#url = url
     this.#openSocket = openSocket
   }

@@ -8,7 +8,10 @@ import { CLOSED, FIRST_REPLY_MS, type TunnelStep } from './wire.js'
 
 /** The first reply stays open after its first bytes. If it ends this soon after them, a proxy has held them back until its end. */
 const HELD_MS = FIRST_REPLY_MS / 10
-const REQUEST_TIMEOUT = 408
+/** A balancer answers 408 on a connection that it closes, and a proxy 502 if the balancer has done so. */
+const CLOSING = [408, 502]
+/** An open tunnel gets one attempt more, because its transfers would break off. */
+const [OPENING_ATTEMPTS, ATTEMPTS] = [2, 3]
 
 export class Tunnel extends Duplex {
   /** As a socket counts them. */
@@ -81,22 +84,24 @@ export class Tunnel extends Duplex {
     this.push(null)
   }
 
-  /** A balancer may close a connection just as a request sets out, so it is repeated once. */
-  async #request(step: TunnelStep, body?: Buffer, isRepeated = false): Promise<TunnelReply> {
+  /** A balancer may close a connection just as a request sets out, so it is repeated. */
+  async #request(step: TunnelStep, body?: Buffer, attempt = 1): Promise<TunnelReply> {
     if (this.destroyed) throw brokenOff()
     if (!this.#connection?.isOpen) this.#connection = await this.#pool.take()
     if (this.destroyed) this.#connection.close()
     try {
       return await this.#connection.request(step, body)
     } catch (error) {
-      if (isRepeated || (error instanceof NoTunnelError && error.status !== REQUEST_TIMEOUT)) throw error
+      const isLast = attempt === (step.verb === 'open' ? OPENING_ATTEMPTS : ATTEMPTS)
+      if (isLast || (error instanceof NoTunnelError && !CLOSING.includes(error.status))) throw error
       this.#pool.renew()
-      return this.#request(step, body, true)
+      return this.#request(step, body, attempt + 1)
     }
   }
 
   /** Once the tunnel is open, every failure is that of a connection which broke. */
   #fail(error: unknown): void {
+    if (this.#uplink && error instanceof NoTunnelError) this.#pool.onRefusal(error)
     this.destroy(!this.#uplink && error instanceof Error ? error : brokenOff())
   }
 }

@@ -1,17 +1,19 @@
 /**
  * Sends the bytes of a tunnel to the primary in numbered pieces, several at a time. Proxies collect the body of a request before they pass
- * it on, so one long request would never arrive. A piece whose request fails is sent again.
+ * it on, so one long request would never arrive. A piece whose request fails is sent again, and in halves if it was too large.
  */
 import { setTimeout as delay, setImmediate } from 'node:timers/promises'
-import type { OuterConnection } from './outer-connection.js'
+import { NoTunnelError, type OuterConnection } from './outer-connection.js'
 import type { OuterPool } from './outer-pool.js'
-import { MAX_PIECE_BYTES, SEND_AGAIN } from './wire.js'
+import { SEND_AGAIN } from './wire.js'
 
 const MOST_PIECES = 16
 /** Pieces grow while they arrive within this time, and shrink otherwise, so that a thin line is not flooded. */
 const TIMELY_MS = 2_000
 const [LEAST_PIECE_BYTES, FIRST_PIECE_BYTES] = [4 * 1024, 32 * 1024]
-const ATTEMPTS = 3
+/** A balancer that reloads closes its connections one by one, so a piece can meet several that are closing. */
+const ATTEMPTS = 6
+const TOO_LARGE = 413
 const AGAIN_MS = 100
 
 export class Uplink {
@@ -20,7 +22,7 @@ export class Uplink {
   readonly #onFailure: (error: unknown) => void
   #queue: Buffer = Buffer.alloc(0)
   #offset: number
-  #pieceBytes = FIRST_PIECE_BYTES
+  #pieceBytes: number
   #pieces = 0
   #sentMs = 0
   #isPumping = false
@@ -31,6 +33,7 @@ export class Uplink {
     this.#pool = pool
     this.#id = id
     this.#offset = offset
+    this.#pieceBytes = Math.min(FIRST_PIECE_BYTES, pool.mostPieceBytes)
     this.#onFailure = onFailure
   }
 
@@ -81,7 +84,7 @@ export class Uplink {
     const begunMs = this.#sentMs
     await delivered
     if (performance.now() - begunMs > TIMELY_MS) this.#pieceBytes = Math.max(LEAST_PIECE_BYTES, piece.length >> 1)
-    else this.#pieceBytes = Math.min(MAX_PIECE_BYTES, Math.max(this.#pieceBytes, 2 * piece.length))
+    else this.#pieceBytes = Math.min(this.#pool.mostPieceBytes, Math.max(this.#pieceBytes, 2 * piece.length))
     this.#pieces--
     this.#advance()
   }
@@ -97,9 +100,19 @@ export class Uplink {
         if (status !== SEND_AGAIN) return
         await delay(AGAIN_MS)
       } catch (error) {
+        if (error instanceof NoTunnelError && error.status === TOO_LARGE && piece.length > LEAST_PIECE_BYTES)
+          return this.#deliverHalves(offset, piece)
         if (++failures === ATTEMPTS) throw error
         if (failures > 1) this.#pool.renew()
+        if (failures > 2) await delay(AGAIN_MS)
       }
     }
+  }
+
+  async #deliverHalves(offset: number, piece: Buffer): Promise<void> {
+    const half = Math.ceil(piece.length / 2)
+    this.#pool.mostPieceBytes = Math.min(this.#pool.mostPieceBytes, Math.max(LEAST_PIECE_BYTES, half))
+    await this.#deliver(await this.#pool.take(), offset, piece.subarray(0, half))
+    await this.#deliver(await this.#pool.take(), offset + half, piece.subarray(half))
   }
 }

@@ -12,11 +12,12 @@ import { checkRoundTrip, hubProblem, neighbourProblem, neighboursSchema } from '
 import { type DoctorChecks, failure, ok, orOk, warning } from './examine.js'
 import { checkClock } from './machine.js'
 import { addressFinding, addressProblemSchema } from './moved-primary.js'
-import { isWayFaultKind, WAY_FAULTS } from './way-faults.js'
+import { isWayFaultKind, refusedTunnel, WAY_FAULTS } from './way-faults.js'
 
 const healthShape = z.object({
   primary: z.string(),
   connection_fault: z.string().optional(),
+  tunnel_refusal: z.number().optional(),
   address_problem: addressProblemSchema.optional().catch(undefined),
   peers: z.number(),
   site: z.string().nullish(),
@@ -49,6 +50,7 @@ export function nodeHealthChecks(health: unknown, unready: string | undefined): 
   return {
     primary: () => {
       if (rest.address_problem) return [addressFinding('This node', rest.address_problem)]
+      if (!isCutOff && rest.tunnel_refusal) return [refusedTunnel(rest.tunnel_refusal)]
       if (!isCutOff) return [ok('The primary answers')]
       const waiting = pending > 0 ? `; ${pending} publishes wait for it` : ''
       const fault = isWayFaultKind(rest.connection_fault) ? WAY_FAULTS[rest.connection_fault] : undefined

@@ -6,9 +6,10 @@ import { lacksFamily } from '../../http/own-addresses.js'
 import { NoTunnelError } from '../../http/tunnel/outer-connection.js'
 import { ProxyError } from '../../runtime/outbound/proxy.js'
 import { isUnknownAuthority } from '../../runtime/outbound/sockets.js'
-import { reasonOf } from './examine.js'
+import { type Diagnosis, reasonOf, warning } from './examine.js'
 
-const SET_PROXY = 'If this network has a proxy, set HTTPS_PROXY to its http address'
+const SET_PROXY =
+  'If this network has a proxy, set HTTPS_PROXY to its http address (SOCKS is ignored), and check that NO_PROXY does not cover the primary'
 const MOVED = 'If the primary has moved, set CAIRN_FLEET_URL at this node to its new address'
 
 /** If several ways fail, the fault that comes first here is taken for the real cause. */
@@ -19,7 +20,7 @@ export const WAY_FAULTS = {
   },
   proxy_password: {
     text: 'The proxy wants a password, or does not accept it',
-    remedy: 'Correct HTTPS_PROXY: http://USER:PASSWORD@proxy.example:3128',
+    remedy: 'Correct HTTPS_PROXY (http://USER:PASSWORD@proxy.example:3128) or unlock the account, and restart the node',
   },
   authority: {
     text: "The certificate of the primary's https address is from an authority that this machine does not trust",
@@ -118,6 +119,14 @@ function familyFault(error: unknown, code: string): WayFault | undefined {
   return family === 6 && code === 'ECONNREFUSED'
     ? { kind: 'closed_ipv6', detail: 'the port refuses connections over IPv6' }
     : undefined
+}
+
+/** `status`: the answer with which a filter or a limit has ended an open tunnel. */
+export function refusedTunnel(status: number): Diagnosis {
+  return warning(
+    `A balancer or proxy has refused requests of an open tunnel within the last hour (${status}), so transfers break off`,
+    'Exempt POST /fleet/v1/tunnel from its filters, and from its limits on the number and size of requests',
+  )
 }
 
 export function isWayFaultKind(text: unknown): text is WayFaultKind {

@@ -110,6 +110,21 @@ describe('the link to the primary', () => {
     assert.deepEqual([far.isHandshakeArriving, far.isConnected], [false, true])
   })
 
+  it('a handshake waits longer for a proxy than for a silent server', async () => {
+    const clock = new ManualClock()
+    let given: AbortSignal | undefined
+    const open = (signal: AbortSignal) => {
+      given = signal
+      return new Promise<never>(() => undefined)
+    }
+    pinned(pin, { open, openMs: 8_000, clock })({ hostname: 'a.test', protocol: 'https:', port: '1' }, () => undefined)
+    for (let second = 1; second <= 8; second++) {
+      assert.equal(given?.aborted, false)
+      await clock.advance(1_000)
+    }
+    assert.equal(given?.aborted, true)
+  })
+
   for (const [what, seconds] of [
     ['stays silent', 3],
     ['trickles bytes without proving its key', 10],

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { createServer as createHttpServer, request } from 'node:http'
 import { createServer, type Socket } from 'node:net'
 import { after, before, describe, it, type TestContext } from 'node:test'
+import { exitCodeOf } from '../../../deploy/exit-code.js'
 import { WayFinder } from '../../../node/link/way-finder.js'
 import { DIRECT, NoWayError, type Way, wayName, waysTo } from '../../../node/link/ways.js'
 import { startNode } from '../../../node/main.js'
@@ -149,6 +151,52 @@ describe('a node that cannot reach the port for nodes', () => {
     const fault = await faultOf(withPassword('wrong-secret'), port)
     assert.match(fault, /^proxy_password: .*does not accept the user name and password/)
     assert.doesNotMatch(fault, /wrong-secret/)
+  })
+
+  it('tries a refused proxy password once for each address, and then after growing pauses', async (t) => {
+    const proxy = await forwardProxy({ login: 'ann:right' })
+    let nowMs = 0
+    const settings = { kind: 'proxy', proxy: `http://ann:wrong@${proxy.host}`, tunnelUrl: fleet.primaryUrl } as const
+    const finder = new WayFinder({ settings, nowMs: () => nowMs })
+    t.after(() => Promise.all([finder.close(), proxy.close()]))
+    const attemptsAfter = async (minutes: number) => {
+      const before = proxy.asked.length
+      for (const endMs = nowMs + minutes * 60_000; nowMs < endMs; nowMs += 30_000)
+        await assert.rejects(finder.find(port, pin), /does not accept the user name and password/)
+      return proxy.asked.length - before
+    }
+    assert.equal(await attemptsAfter(1), 2)
+    assert.equal(await attemptsAfter(30), 3)
+  })
+
+  it('ends for good if it cannot join with its proxy password, so that no service manager repeats that', async (t) => {
+    const proxy = await forwardProxy({ login: 'ann:right' })
+    t.after(() => proxy.close())
+    const connection = { kind: 'proxy', proxy: `http://ann:wrong@${proxy.host}` } as const
+    const starting = started(t, { ...(await nodeAt(fleet.dir, ++count, await newToken())), connection })
+    await assert.rejects(starting, (error) => exitCodeOf(error) === 2)
+  })
+
+  it("has a doctor that names a balancer's limit which breaks off transfers", async (t) => {
+    const limiting = createHttpServer((incoming, outgoing) => {
+      const { method, headers } = incoming
+      if (Number(headers['content-length']) > 20_000)
+        return void incoming.resume().once('end', () => outgoing.writeHead(429).end())
+      const passed = request(fleet.primaryUrl + incoming.url, { method, headers, agent: false }, (reply) =>
+        reply.pipe(outgoing.writeHead(reply.statusCode ?? 502, reply.headers)),
+      )
+      incoming.pipe(passed.on('error', () => outgoing.destroy()))
+    })
+    const at = await freePort()
+    await once(limiting.listen(at, '127.0.0.1'), 'listening')
+    t.after(() => limiting.close().closeAllConnections())
+    const connection = { kind: 'tunnel', tunnelUrl: `http://127.0.0.1:${at}` } as const
+    const { url } = await started(t, { ...(await nodeAt(fleet.dir, ++count, await newToken())), connection })
+    await caughtUp(fleet.primaryUrl, [url])
+    const headers = { authorization: fleet.admin }
+    await fetch(`${url}/repository/files/limited`, { method: 'PUT', headers, body: randomBytes(100_000) })
+    const doctor = async () => (await fetch(`${url}/api/v1/doctor`, { headers })).text()
+    await until(async () => /refused requests of an open tunnel .*\(429\)/.test(await doctor()))
   })
 
   it("keeps the proxy's address from its clients", async (t) => {

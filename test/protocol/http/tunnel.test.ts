@@ -82,18 +82,20 @@ describe('a tunnel', () => {
     assert.equal(await up.body.text(), digestOf(LARGE))
   }
 
-  /** Passes whole requests and whole replies. `alter` may change headers, and returns true to lose the reply. */
-  async function collectingProxy(t: TestContext, url: string, alter: (incoming: IncomingMessage) => boolean) {
+  /** Passes whole requests and whole replies. `alter` may change headers, and returns true to lose the reply, or a status to answer with. */
+  async function collectingProxy(t: TestContext, url: string, alter: (incoming: IncomingMessage) => boolean | number) {
     const server = createServer(async (incoming, outgoing) => {
       try {
-        const isLost = alter(incoming)
+        const fate = alter(incoming)
+        const sent = await collect(incoming)
+        if (typeof fate === 'number') return void outgoing.writeHead(fate).end()
         const reply = await request(url + incoming.url, {
           method: 'POST',
           headers: incoming.headers,
-          body: await collect(incoming),
+          body: sent,
         })
         const body = await reply.body.bytes()
-        if (isLost) outgoing.destroy()
+        if (fate) outgoing.destroy()
         else outgoing.writeHead(reply.statusCode, { [TUNNEL_HEADER]: reply.headers[TUNNEL_HEADER] }).end(body)
       } catch {
         outgoing.destroy()
@@ -124,6 +126,50 @@ describe('a tunnel', () => {
     const isLost = ({ headers }: IncomingMessage) => String(headers[TUNNEL_HEADER]).startsWith('send') && ++pieces === 4
     await transfersBothWays(clientAt(t, await collectingProxy(t, url, isLost)))
     assert.ok(pieces > 4)
+  })
+
+  it('sends smaller pieces through a filter that limits the size of requests', async (t) => {
+    const { url } = await entranceAt(t)
+    const limit = ({ headers }: IncomingMessage) => Number(headers['content-length']) > 100_000 && 413
+    await transfersBothWays(clientAt(t, await collectingProxy(t, url, limit)))
+  })
+
+  it('outlasts a balancer that reloads, and closes several connections under the same request', async (t) => {
+    const { url } = await entranceAt(t)
+    const left = new Map([
+      ['send', 4],
+      ['poll', 2],
+    ])
+    const doomed = new Map<string, string>()
+    const reloading = ({ headers }: IncomingMessage) => {
+      const said = String(headers[TUNNEL_HEADER]).replace('receive', 'poll')
+      const [verb = ''] = said.split(' ')
+      if (!doomed.has(verb)) doomed.set(verb, said)
+      const count = doomed.get(verb) === said ? (left.get(verb) ?? 0) : 0
+      if (count > 0) left.set(verb, count - 1)
+      return count > 0 && 502
+    }
+    await transfersBothWays(clientAt(t, await collectingProxy(t, url, reloading)))
+    assert.deepEqual([...left.values()], [0, 0])
+  })
+
+  it('has room for a node while one network sends slow bodies from many addresses', async (t) => {
+    const { url, entrance } = await entranceAt(t, { trustedProxies: ['127.0.0.1'] }, { tunnels: 99, pieces: 8 })
+    let refused = 0
+    for (let host = 1; host <= 8; host++) {
+      const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => undefined)
+      t.after(() => socket.destroy())
+      socket.once('data', () => refused++)
+      const head = [
+        `POST ${TUNNEL_PATH} HTTP/1.1`,
+        'host: a',
+        `x-forwarded-for: 2001:db8::${host}`,
+        `${TUNNEL_HEADER}: open`,
+      ]
+      socket.write([...head, 'content-length: 9', '', ''].join('\r\n'))
+    }
+    await until(async () => refused === 4 && entrance.size === 4)
+    await transfersBothWays(clientAt(t, url))
   })
 
   it('fails at once if its requests are cut off, or their connection has closed', async (t) => {
