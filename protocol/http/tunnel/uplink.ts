@@ -7,8 +7,8 @@ import { NoTunnelError, type OuterConnection } from './outer-connection.js'
 import type { OuterPool } from './outer-pool.js'
 import { SEND_AGAIN } from './wire.js'
 
-const MOST_PIECES = 16
-/** Pieces grow while they arrive within this time, and shrink otherwise, so that a thin line is not flooded. */
+const [LEAST_PIECES, MOST_PIECES] = [2, 16]
+/** Pieces grow in size and number while they arrive within this time, and shrink otherwise, so that a thin line is not flooded. */
 const TIMELY_MS = 2_000
 const [LEAST_PIECE_BYTES, FIRST_PIECE_BYTES] = [4 * 1024, 32 * 1024]
 /** A balancer that reloads closes its connections one by one, so a piece can meet several that are closing. */
@@ -24,6 +24,9 @@ export class Uplink {
   #offset: number
   #pieceBytes: number
   #pieces = 0
+  #allowedPieces = MOST_PIECES
+  /** Settles when all pieces so far have arrived or failed. */
+  #sent: Promise<void> = Promise.resolve()
   #sentMs = 0
   #isPumping = false
   #isClosed = false
@@ -55,7 +58,7 @@ export class Uplink {
   }
 
   get #maySend(): boolean {
-    const hasRoom = this.#pieces === 0 || (this.#pieces < MOST_PIECES && !this.#pool.isCrowded)
+    const hasRoom = this.#pieces === 0 || (this.#pieces < this.#allowedPieces && !this.#pool.isCrowded)
     return hasRoom && this.#queue.length > 0 && !this.#isClosed
   }
 
@@ -79,18 +82,22 @@ export class Uplink {
     this.#sentMs = performance.now()
     this.#pieces++
     this.#isPumping = false
-    const delivered = this.#pool.whileSending(() => this.#deliver(connection, offset, piece))
+    const earlier = this.#sent
+    const delivered = this.#pool.whileSending(() => this.#deliver(connection, offset, piece, earlier))
+    this.#sent = Promise.allSettled([earlier, delivered]).then(() => undefined)
     this.#advance()
     const begunMs = this.#sentMs
     await delivered
-    if (performance.now() - begunMs > TIMELY_MS) this.#pieceBytes = Math.max(LEAST_PIECE_BYTES, piece.length >> 1)
+    const isLate = performance.now() - begunMs > TIMELY_MS
+    this.#allowedPieces = Math.min(MOST_PIECES, Math.max(LEAST_PIECES, this.#allowedPieces + (isLate ? -1 : 1)))
+    if (isLate) this.#pieceBytes = Math.max(LEAST_PIECE_BYTES, piece.length >> 1)
     else this.#pieceBytes = Math.min(this.#pool.mostPieceBytes, Math.max(this.#pieceBytes, 2 * piece.length))
     this.#pieces--
     this.#advance()
   }
 
   /** A tunnel that has closed drops the piece. Its last bytes may still be on their way here, so only the reader ends it. */
-  async #deliver(first: OuterConnection, offset: number, piece: Buffer): Promise<void> {
+  async #deliver(first: OuterConnection, offset: number, piece: Buffer, earlier: Promise<void>): Promise<void> {
     for (let [connection, failures] = [first, 0]; ; connection = await this.#pool.take()) {
       if (this.#isClosed) return this.#pool.give(connection)
       try {
@@ -98,10 +105,11 @@ export class Uplink {
         await body.dump()
         this.#pool.give(connection)
         if (status !== SEND_AGAIN) return
-        await delay(AGAIN_MS)
+        // On a thin line, repeated pieces would crowd out the earlier one that the primary waits for.
+        await Promise.all([earlier, delay(AGAIN_MS)])
       } catch (error) {
         if (error instanceof NoTunnelError && error.status === TOO_LARGE && piece.length > LEAST_PIECE_BYTES)
-          return this.#deliverHalves(offset, piece)
+          return this.#deliverHalves(offset, piece, earlier)
         if (++failures === ATTEMPTS) throw error
         if (failures > 1) this.#pool.renew()
         if (failures > 2) await delay(AGAIN_MS)
@@ -109,10 +117,10 @@ export class Uplink {
     }
   }
 
-  async #deliverHalves(offset: number, piece: Buffer): Promise<void> {
+  async #deliverHalves(offset: number, piece: Buffer, earlier: Promise<void>): Promise<void> {
     const half = Math.ceil(piece.length / 2)
     this.#pool.mostPieceBytes = Math.min(this.#pool.mostPieceBytes, Math.max(LEAST_PIECE_BYTES, half))
-    await this.#deliver(await this.#pool.take(), offset, piece.subarray(0, half))
-    await this.#deliver(await this.#pool.take(), offset + half, piece.subarray(half))
+    await this.#deliver(await this.#pool.take(), offset, piece.subarray(0, half), earlier)
+    await this.#deliver(await this.#pool.take(), offset + half, piece.subarray(half), earlier)
   }
 }

@@ -17,10 +17,20 @@ import { uwsEngine } from '../../../protocol/http/engine/uws.js'
 import { text } from '../../../protocol/http/reply.js'
 import { TunnelEntrance, type TunnelLimits } from '../../../protocol/http/tunnel/entrance.js'
 import { OuterConnection } from '../../../protocol/http/tunnel/outer-connection.js'
+import { OuterPool } from '../../../protocol/http/tunnel/outer-pool.js'
 import { Passage } from '../../../protocol/http/tunnel/passage.js'
 import { tunnelsTo } from '../../../protocol/http/tunnel/tunnels.js'
-import { MAX_PIECE_BYTES, TUNNEL_HEADER, TUNNEL_PATH } from '../../../protocol/http/tunnel/wire.js'
+import { Uplink } from '../../../protocol/http/tunnel/uplink.js'
+import {
+  MAX_PIECE_BYTES,
+  SEND_AGAIN,
+  stepText,
+  TUNNEL_HEADER,
+  TUNNEL_PATH,
+  type TunnelStep,
+} from '../../../protocol/http/tunnel/wire.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
+import { Pulse } from '../../../protocol/runtime/pulse.js'
 import { selfSigned } from '../../support/certificate.js'
 import { until } from '../../support/fleet.js'
 
@@ -238,6 +248,44 @@ describe('a tunnel', () => {
     assert.match(`${refused.statusCode} ${await refused.body.text()}`, /^429 .*Too many tunnels/)
     assert.equal(await (await clientAt(t, url).request({ method: 'GET', path: '/' })).body.text(), '127.0.0.1')
     assert.equal(entrance.size, 3)
+  })
+})
+
+describe("the node's end of a tunnel", () => {
+  it('repeats a piece only when the earlier ones have arrived, which a thin line needs the room for', async (t) => {
+    const url = new URL('http://primary.test')
+    const pool = new OuterPool(
+      url,
+      async () => new Socket(),
+      () => undefined,
+    )
+    t.after(() => pool.close())
+    const [arrived, sent] = [new Pulse(), new Map<string, number>()]
+    const count = (key: string) => sent.set(key, (sent.get(key) ?? 0) + 1).get(key)
+    let hasFirstArrived = false
+    t.mock.method(OuterConnection.prototype, 'request', async (step: TunnelStep) => {
+      const said = stepText(step)
+      count(said)
+      if (said === 'send slow 0') await arrived.next()
+      const isTaken = said.includes('slow') && hasFirstArrived
+      return { status: isTaken ? 204 : SEND_AGAIN, body: { dump: async () => undefined } }
+    })
+    const uplinkOf = (id: string) => {
+      const uplink = new Uplink(pool, id, 0, () => undefined)
+      t.after(() => uplink.close())
+      return uplink
+    }
+    const slow = uplinkOf('slow')
+    slow.write(Buffer.alloc(40_000), () => undefined)
+    await until(async () => sent.has('send slow 32768'))
+    // The first piece of another tunnel has none to wait for, so its repetitions show that enough time has passed.
+    uplinkOf('other').write(Buffer.alloc(1), () => undefined)
+    await until(async () => (sent.get('send other 0') ?? 0) > 2)
+    assert.equal(sent.get('send slow 32768'), 1)
+    hasFirstArrived = true
+    arrived.beat()
+    await new Promise<void>((resolve) => slow.flush(resolve))
+    assert.equal(sent.get('send slow 32768'), 2)
   })
 })
 
