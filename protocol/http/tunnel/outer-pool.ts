@@ -33,7 +33,7 @@ export class OuterPool {
   /** Called when an open tunnel has ended because something else has answered in the primary's place. */
   readonly onRefusal: (refusal: NoTunnelError) => void
 
-  constructor(url: URL, openSocket: OpenSocket, onRefusal: OuterPool['onRefusal']) {
+  constructor(url: URL, openSocket: OpenSocket, onRefusal: OuterPool['onRefusal'] = () => undefined) {
     this.onRefusal = onRefusal
     this.#url = url
     this.#openSocket = openSocket

@@ -18,7 +18,7 @@ export interface TunnelHooks {
 export function tunnelsTo(
   url: URL,
   proxy: OutboundProxy | undefined,
-  { attempt = (open) => open(), onRefusal = () => undefined }: TunnelHooks = {},
+  { attempt = (open) => open(), onRefusal }: TunnelHooks = {},
 ): Tunnels {
   const openSocket = url.protocol === 'https:' ? openTls : openTcp
   const pool = new OuterPool(url, (signal) => attempt(() => openSocket(url, proxy, signal)), onRefusal)
