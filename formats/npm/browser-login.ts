@@ -2,6 +2,7 @@
  * `npm login` with a browser: POST /-/v1/login, after which npm shows `loginUrl` and asks at `doneUrl` until it gets a token. If the first
  * request is refused, npm asks for a user name and password.
  */
+import type { TokenRecord } from '../../protocol/contract/records/people.js'
 import type { ClientBrowserLogins } from '../../protocol/format/accounts.js'
 import type { RootCall } from '../../protocol/format/root-route.js'
 import { json, type Reply } from '../../protocol/http/reply.js'
@@ -21,7 +22,8 @@ export async function beginBrowserLogin(call: RootCall): Promise<Reply> {
   if (/ ci\//.test(request.headers.get('user-agent') ?? '')) throw noBrowserLogin()
   const sent = await readJson(request, BODY_LIMIT)
   const hostname = isObject(sent) && typeof sent.hostname === 'string' ? sent.hostname : undefined
-  const { pageUrl, code, secret } = loginsOf(call).begin(request, { program: 'npm', format: 'npm', hostname })
+  const client = { program: 'npm', format: 'npm', hostname, sentWith: await presentToken(call) }
+  const { pageUrl, code, secret } = loginsOf(call).begin(request, client)
   // Not every client prints the notice, but all print the URL. The page never sees its fragment.
   const urls = {
     loginUrl: `${pageUrl}#type-the-code-${code}`,
@@ -35,6 +37,16 @@ export async function finishBrowserLogin(call: RootCall): Promise<Reply> {
   if (forward) return forward(request)
   const token = await loginsOf(call).collect(new URLSearchParams(request.query).get('secret') ?? '', request)
   return token === undefined ? json({}, 202, { ...NO_STORE, 'retry-after': '1' }) : json({ token }, 200, NO_STORE)
+}
+
+/** npm sends the token that it has. One that has ended is the usual reason to log in, so it is no error. */
+async function presentToken(call: RootCall): Promise<TokenRecord | undefined> {
+  try {
+    return (await call.principal()).token
+  } catch (error) {
+    if (error instanceof RegistryError) return undefined
+    throw error
+  }
 }
 
 function loginsOf({ accounts }: RootCall): ClientBrowserLogins {

@@ -36,9 +36,17 @@ export interface Accounts {
 /** A package client shows a code, which its user types into the console. The client's token can read, and publish where the user allows it. */
 export interface ClientBrowserLogins {
   /** Throws `invalid` if the console takes no log-ins, because it has no https. */
-  begin(request: HttpRequest, client: { program: string; format: string; hostname?: string | undefined }): BegunLogin
+  begin(request: HttpRequest, client: AskingClient): BegunLogin
   /** The token's text, or undefined while the user has not decided. Throws `forbidden` if the log-in was denied or has expired. */
   collect(secret: string, request: HttpRequest): Promise<string | undefined>
+}
+
+export interface AskingClient {
+  program: string
+  format: string
+  hostname?: string | undefined
+  /** The token that the client has had so far. The new one is revoked with the machine of that one. */
+  sentWith?: TokenRecord | undefined
 }
 
 export interface BegunLogin {

@@ -125,6 +125,29 @@ describe('logging in with a browser', () => {
     })
   })
 
+  it('npm login on a connected machine is revoked with that machine, and works again with the ended token', async () => {
+    const home = await newHome(fleet.dir)
+    await succeedsAt(
+      home,
+      ['connect', '--url', node, '--node', 'node-1', '--client', 'npm', '--browser', '--yes'],
+      approver(ann, {}),
+    )
+    const { token: login, machine } = await storedLogin(home)
+    const npmLogin = async () => {
+      const variables = { npm_config_update_notifier: 'false' }
+      await succeeds(NPM, ['login'], { cwd: home, home, variables, ...approver(ann, { publishes: 'team' }) })
+      return npmToken(home, node)
+    }
+    const before = (await machinesOfAnn()).map(({ id, name }) => `${id} ${name}`)
+    const token = await npmLogin()
+    assert.deepEqual((await machinesOfAnn()).map(({ id, name }) => `${id} ${name}`).sort(), before.sort())
+    assert.equal(await statusWith(login, 'PUT', `${node}/api/v1/auth/machine/tokens`, { items: [] }), 200)
+    assert.deepEqual(await rightsOf(token, fleet.primaryUrl), ['read', 'team'])
+    await fleet.api('DELETE', `/api/v1/auth/machines/${machine?.id}`)
+    assert.deepEqual(await rightsOf(token, fleet.primaryUrl), [])
+    assert.deepEqual(await rightsOf(await npmLogin(), fleet.primaryUrl), ['read', 'team'])
+  })
+
   it('revoking a machine ends all that it was given or has made, at nodes too, and logging out spares what it has made', async () => {
     const logIn = async () => {
       const home = await newHome(fleet.dir)

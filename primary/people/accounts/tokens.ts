@@ -98,7 +98,9 @@ export class Tokens {
 
   /** The tokens of a machine's clients do not count, because each login has only a few. */
   refuseTooMany(user: string): void {
-    if (this.list(user).filter(({ machine }) => machine?.role !== 'client').length >= MAX_TOKENS)
+    if (
+      this.list(user).filter(({ machine }) => machine?.role !== 'client' || machine.isClientsOwn).length >= MAX_TOKENS
+    )
       throw new RegistryError('conflict', `${user} has ${MAX_TOKENS} tokens already; revoke some first`)
   }
 

@@ -82,9 +82,10 @@ export class BrowserLogins {
 
   /** For the log-in routes of formats. REST writes its own rows into the audit trail, and these routes do not. */
   readonly forClients: ClientBrowserLogins = {
-    begin: (request, { program, format, hostname }) => {
-      const host = hostname?.replace(/[^\w.-]/g, '') || request.remote
-      const machine = { name: `${program} on ${host}`.slice(0, MAX_NAME_CHARACTERS), system: '' }
+    begin: (request, { program, format, hostname, sentWith }) => {
+      const known = sentWith?.machine
+      const host = known?.name.replace(`${program} on `, '') ?? (hostname?.replace(/[^\w.-]/g, '') || request.remote)
+      const machine = { id: known?.id, name: `${program} on ${host}`.slice(0, MAX_NAME_CHARACTERS), system: '' }
       return this.begin(request, { machine, role: 'client', format, asksEverything: false, publishes: [] })
     },
     collect: async (secret, { id: requestId, path: subject, remote }) => {

@@ -17,7 +17,7 @@ import { daysWithin, type MadeToken, refuseClientToken } from '../accounts/token
 import type { PublishRights } from './publishing.js'
 
 export interface MachineDraft extends Pick<TokenMachine, 'name' | 'system'> {
-  /** The id from an earlier login of the same machine, which the new one replaces. */
+  /** The id from an earlier login of the same machine, which the new one replaces unless it is a package client's. */
   id?: string | undefined
   /** A fixed lifetime. Default: the usual one, which renewals extend. */
   days?: number | undefined
@@ -79,14 +79,16 @@ export class Machines {
       if (!user || user.disabled || user.createdAt !== person.user?.createdAt)
         throw new RegistryError('forbidden', 'The account has changed; log in again')
       const before = this.#tokens(user.name, draft.id)
-      const replaced = before.filter(
-        (one) => one.machine.role === 'login' || (one.machine.role === 'client' && !scopesWithin(one.scopes, scopes)),
+      const replaced = (role === 'login' ? before : []).filter(
+        (one) => one.machine.role === 'login' || (isGiven(one) && !scopesWithin(one.scopes, scopes)),
       )
+      const named = (role === 'client' && before[0]?.machine) || draft
       const machine: TokenMachine = {
         id: before[0]?.machine.id ?? randomUUID(),
-        name: draft.name,
-        system: draft.system,
+        name: named.name,
+        system: named.system,
         role,
+        ...(role === 'client' && { isClientsOwn: true }),
         ...(role === 'login' && draft.days === undefined && { isRenewable: true }),
       }
       const name = role === 'login' ? `cairn on ${draft.name}` : draft.name
@@ -121,7 +123,7 @@ export class Machines {
     return accounts.directory.turn.run(async () => {
       const login = this.#loginOf(principal)
       const { isRenewable: _, ...machine } = login.machine
-      const present = this.#tokens(login.user, machine.id).filter((one) => one.machine.role === 'client')
+      const present = this.#tokens(login.user, machine.id).filter(isGiven)
       const given = wanted.map(({ id, publishes }) => {
         const scopes = publishing.scopes(principal, publishes)
         if (!scopesWithin(scopes, login.scopes))
@@ -150,7 +152,7 @@ export class Machines {
       const isExtended = before.machine.isRenewable && expiresAt > (before.expiresAt ?? expiresAt)
       const login = isExtended ? { ...before, expiresAt } : before
       const behind = this.#tokens(login.user, login.machine.id).filter(
-        (one) => one.machine.role === 'client' && (login.expiresAt === undefined || !this.#isInStep(one, login)),
+        (one) => isGiven(one) && (login.expiresAt === undefined || !this.#isInStep(one, login)),
       )
       const steps = [...(isExtended ? [putToken(login)] : []), ...behind.map((one) => this.#extended(one, login))]
       if (steps.length > 0) await accounts.directory.commit(steps, principal.name)
@@ -214,6 +216,11 @@ export class Machines {
     const expiresAt = login.expiresAt ?? new Date(nowMs() + accounts.loginDays * DAY_MS).toISOString()
     return putToken({ ...token, expiresAt })
   }
+}
+
+/** Whether the machine's login has given the token to the package clients. */
+function isGiven({ machine }: MachineToken): boolean {
+  return machine.role === 'client' && !machine.isClientsOwn
 }
 
 function isOfMachine(token: TokenRecord): token is MachineToken {

@@ -113,6 +113,8 @@ export interface TokenMachine {
   role: 'login' | 'client' | 'made'
   /** The login may extend its own life, up to the longest one that the registry allows. */
   isRenewable?: true
+  /** The package client has logged in by itself, so the machine's login neither replaces nor renews its token. */
+  isClientsOwn?: true
 }
 
 export interface Subject {
