@@ -24,6 +24,7 @@ import { withoutStackTraces } from './stack-traces.js'
 
 type Asks =
   | Standing
+  | 'is logged in, and reads nothing'
   | 'sees a project'
   | 'manages a project'
   | 'sees a repository'
@@ -55,7 +56,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     },
   },
   '/admin/machines': { shows: 'authenticated', does: { machine: 'authenticated' } },
-  '/admin/connect': { shows: 'authenticated', does: all('authenticated', 'find approve deny') },
+  '/admin/connect': { shows: 'is logged in, and reads nothing', does: all('authenticated', 'find approve deny') },
   '/admin/groups': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/groups/{name}': { shows: 'auditor', does: all('administrator', 'create withdraw add leave describe remove') },
   '/admin/roles': { shows: 'authenticated', does: all('administrator', 'create change remove') },
@@ -210,6 +211,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
 const FRESH = [
   '/admin/backups new-key',
   '/admin/backups use-key',
+  '/admin/connect approve',
+  '/admin/connect find',
   '/admin/imports/{name}/plan apply',
   '/admin/nodes/join create',
 
@@ -502,6 +505,9 @@ function answerFor(garden: Garden, visitor: Visitor, asks: Asks, isForm: boolean
   const administers = stands(world, visitor, 'administrator') === 'answered'
   const seesProject = isMember || stands(world, visitor, 'auditor') === 'answered'
   if (asks === 'administers the registry, and sees a repository') return may(administers, sees(world, visitor, mine))
+  // The frame of every page reads the alarms for auditors.
+  if (asks === 'is logged in, and reads nothing')
+    return stands(world, visitor, 'auditor') === 'answered' ? 'answered' : '200'
   if (asks === 'sees a project') return may(seesProject, seesProject)
   if (asks === 'manages a project')
     return may(administers || (visitor.as.includes('head') && visitor.scopes === undefined), seesProject)

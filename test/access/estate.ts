@@ -26,7 +26,7 @@ export class Estate {
   /** The token of a session of olga. */
   olga = ''
   /** The ids of her things. */
-  readonly ids = { build: '', lockFile: '', token: '', session: '' }
+  readonly ids = { build: '', lockFile: '', token: '', session: '', machine: '' }
 
   private constructor(staged: StagedFleet, issuer: TestIssuer) {
     this.staged = staged
@@ -138,6 +138,8 @@ export class Estate {
       await this.ok(olga, 'POST', 'repositories/open/lock-files?name=hush-lock&project=team', LOCK_FILE)
     ).id
     ids.token = (await this.ok(olga, 'POST', 'auth/tokens', { name: 'hush-token', scopes: ['write:hush'] })).id
+    const laptop = await this.ok(olga, 'POST', 'auth/tokens', { name: 'hush-login', scopes: ['*'] })
+    ids.machine = (await this.ok(laptop.value, 'POST', 'auth/machines', { name: 'hush-laptop' })).machine_id
     await consoleSession(staged.fleet.primaryUrl, 'olga', ADMIN_PASSWORD)
     ids.session = (await this.ok(olga, 'GET', 'auth/sessions')).items[0].id
     const robot = await this.ok(admin, 'POST', 'projects/team/service-accounts', { username: 'robot' })

@@ -164,7 +164,9 @@ datasets.DatasetDict(train=rows(30), test=rows(3)).push_to_hub(name, private=Tru
 rows(5).push_to_hub(name, split='test')
 rows(7).push_to_hub(name, 'other', revision='side')
 assert datasets.load_dataset(name).num_rows == {'train': 30, 'test': 5}
-assert len(list(datasets.load_dataset(name, 'other', split='train', revision='side', streaming=True))) == 7`,
+assert len(list(datasets.load_dataset(name, 'other', split='train', revision='side', streaming=True))) == 7
+# After streaming, a thread of pyarrow sometimes aborts the interpreter as it ends.
+import os; os._exit(0)`,
     )
   })
 

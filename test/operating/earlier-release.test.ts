@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdir, readdir, rm, symlink } from 'node:fs/promises'
+import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { promisify } from 'node:util'
@@ -73,6 +73,13 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
     await run('git', ['archive', '--output', join(dir, 'earlier.tar'), RELEASE, ...SOURCES], { cwd: today })
     await run('tar', ['-xf', join(dir, 'earlier.tar'), '-C', earlier()])
     await symlink(join(today, 'node_modules'), join(earlier(), 'node_modules'))
+    // That release imports this package, which is no dependency today. It calls it only beyond the loopback address.
+    const unused = join(earlier(), 'node', 'node_modules', '@libp2p', 'mdns')
+    await mkdir(unused, { recursive: true })
+    await writeFile(
+      join(unused, 'index.js'),
+      "export const mdns = () => { throw new Error('There is no multicast here') }",
+    )
     await run(process.execPath, [join(earlier(), 'deploy', 'build.mjs')])
     await up(earlier())
     rest = await signIn(primary(), password)
