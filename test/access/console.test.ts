@@ -505,7 +505,7 @@ function answerFor(garden: Garden, visitor: Visitor, asks: Asks, isForm: boolean
   const administers = stands(world, visitor, 'administrator') === 'answered'
   const seesProject = isMember || stands(world, visitor, 'auditor') === 'answered'
   if (asks === 'administers the registry, and sees a repository') return may(administers, sees(world, visitor, mine))
-  // The frame of every page reads the alarms for auditors.
+  // For auditors, every page asks whether a configuration file owns its subject.
   if (asks === 'is logged in, and reads nothing')
     return stands(world, visitor, 'auditor') === 'answered' ? 'answered' : '200'
   if (asks === 'sees a project') return may(seesProject, seesProject)
