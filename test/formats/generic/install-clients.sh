@@ -4,8 +4,10 @@ programs site-tools mise deno
 once .build/clients/site-scripts from_npm '{"dependencies":{"playwright-core":"1.64.1","cypress":"15.3.0"}}'
 # The script of Maven's wrapper, from its makers.
 from_maven_wrapper() {
-  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack -DmarkersDirectory="$1" -DoutputDirectory="$1/bin" \
-    -Dartifact=org.apache.maven.wrapper:maven-wrapper-distribution:3.3.4:zip:only-script
+  # Maven leaves its markers in the current folder.
+  mkdir -p "$1"
+  (cd "$1" && mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack -DoutputDirectory="$PWD/bin" \
+    -Dartifact=org.apache.maven.wrapper:maven-wrapper-distribution:3.3.4:zip:only-script)
   chmod +x "$1/bin/mvnw"
 }
 once .build/clients/maven-wrapper from_maven_wrapper

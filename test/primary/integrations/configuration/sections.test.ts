@@ -28,7 +28,7 @@ const NO_CONFIGURATION = {
     retention.restore`,
   'credentials that Cairn issues, and sessions': `auth.* sessions.end tokens.* service_tokens.* provider_tokens.*
     password_links.create users.end_sessions users.remove_second_factor users.remove_passkey webhooks.rotate
-    edge_nodes.create edge_nodes.revoke recovery.* *.rotate_key`,
+    edge_nodes.create edge_nodes.revoke recovery.* *.rotate_key machines.* browser_logins.*`,
   'work that is done once': `jobs.* imports.* export.create backups.verify backups.prune backups.restore_repository
     *.test *.sync upstreams.check signatures.verify webhook_deliveries.send plugins.preview plugins.try lock_surveys.*
     doctor.run configuration.* storage.check log.confirm_clock`,
