@@ -13,6 +13,7 @@ import { relayedEngine } from '../engine/node.js'
 import { type Listening, type ServeOptions, serve } from '../engine/server.js'
 import type { Reply } from '../reply.js'
 import type { HttpRequest } from '../request.js'
+import { FairPlaces } from './fair-places.js'
 import { ABANDONED_MS, Passage } from './passage.js'
 import { CLOSED, parseStep, SEND_AGAIN, TUNNEL_HEADER, TUNNEL_PATH } from './wire.js'
 
@@ -23,6 +24,8 @@ export interface TunnelLimits {
 }
 
 const LIMITS: TunnelLimits = { tunnels: 8192, pieces: 384 }
+/** Pieces that wait for earlier ones get a place only below this load, since those earlier ones need a place too. */
+const WAITING_LOAD = 0.75
 const LOOPBACK = '127.0.0.1'
 /** Time for nodes to fetch the last replies when the primary stops. */
 const LAST_MS = 1_000
@@ -36,16 +39,14 @@ export function isTunnelRequest({ path }: { path: string }): boolean {
 
 export class TunnelEntrance {
   readonly #openPort: () => Promise<Listening>
-  readonly #limits: TunnelLimits
+  readonly #tunnels: FairPlaces
+  readonly #pieces: FairPlaces
   readonly #passages = new Map<string, Passage>()
-  readonly #byClient = new Map<string, Set<Passage>>()
   /** The address of each tunnel's client, by the port that its socket connects from. */
   readonly #clients = new Map<number | undefined, string>()
-  readonly #piecesByClient = new Map<string, number>()
   readonly #emptied = new Pulse()
   /** The twin is opened for the first tunnel. */
   #port: Promise<Listening> | undefined
-  #pieces = 0
   #isClosed = false
 
   /** `options` and `handle` are those of the port for nodes. */
@@ -55,7 +56,8 @@ export class TunnelEntrance {
     )
     const own = { host: LOOPBACK, port: 0, engine, patience: { idleMs: ABANDONED_MS } }
     this.#openPort = () => servePort({ ...options, ...own }, handle)
-    this.#limits = limits
+    this.#tunnels = new FairPlaces(limits.tunnels)
+    this.#pieces = new FairPlaces(limits.pieces)
   }
 
   /** The number of open tunnels. */
@@ -92,10 +94,16 @@ export class TunnelEntrance {
       throw error
     })
     const { port } = await this.#port
-    this.#makeRoomFor(clientNetwork(remote))
+    const free = this.#tunnels.take(clientNetwork(remote), () => passage.close())
+    if (!free) throw busy()
     const socket = connect({ host: LOOPBACK, port, noDelay: true })
     const [id, passage] = [randomBytes(16).toString('base64url'), new Passage(socket)]
-    socket.once('close', this.#register(id, clientNetwork(remote), passage))
+    this.#passages.set(id, passage)
+    socket.once('close', () => {
+      free()
+      this.#passages.delete(id)
+      if (this.size === 0) this.#emptied.beat()
+    })
     try {
       await once(socket, 'connect', { signal })
       const { localPort } = socket
@@ -109,50 +117,22 @@ export class TunnelEntrance {
     return stream(id, passage.read('open', signal))
   }
 
-  /** Returns the function that removes the tunnel again. */
-  #register(id: string, client: string, passage: Passage): () => void {
-    const own = (this.#byClient.get(client) ?? new Set()).add(passage)
-    this.#byClient.set(client, own)
-    this.#passages.set(id, passage)
-    return () => {
-      this.#passages.delete(id)
-      own.delete(passage)
-      if (own.size === 0 && this.#byClient.get(client) === own) this.#byClient.delete(client)
-      if (this.size === 0) this.#emptied.beat()
-    }
-  }
-
-  /** At the limit, the client that has the most tunnels loses its newest, so that no single one can lock the others out. */
-  #makeRoomFor(client: string): void {
-    if (this.size < this.#limits.tunnels) return
-    const most = [...this.#byClient.values()].reduce((a, b) => (b.size > a.size ? b : a))
-    const newest = [...most].at(-1)
-    if (!newest || most.size <= (this.#byClient.get(client)?.size ?? 0) + 1) throw busy()
-    most.delete(newest)
-    newest.close()
-  }
-
-  /**
-   * A client gets a place only while it holds fewer than are free, so that slow bodies from one address cannot lock the others out. Pieces
-   * that wait for earlier ones leave a quarter of the places alone, since those earlier ones need a place too.
-   */
+  /** false: the piece must be sent again. One that loses its place is answered at once, although its body may never end. */
   async #write(passage: Passage, offset: number, { body, signal, remote }: HttpRequest): Promise<boolean> {
-    const client = clientNetwork(remote)
-    const free = this.#limits.pieces * (offset > passage.writtenBytes ? 0.75 : 1) - this.#pieces
-    if ((this.#piecesByClient.get(client) ?? 0) >= free) return false
-    this.#countPiece(client, 1)
+    if (offset > passage.writtenBytes && this.#pieces.load >= WAITING_LOAD) return false
+    const ended = new AbortController()
+    const end = () => ended.abort()
+    const free = signal.aborted ? undefined : this.#pieces.take(clientNetwork(remote), end)
+    if (!free) return false
+    signal.addEventListener('abort', end, { once: true })
     try {
-      return await passage.write(offset, body, signal)
+      return await Promise.race([
+        passage.write(offset, body, ended.signal),
+        once(ended.signal, 'abort').then(() => false),
+      ])
     } finally {
-      this.#countPiece(client, -1)
+      free()
     }
-  }
-
-  #countPiece(client: string, change: 1 | -1): void {
-    const own = (this.#piecesByClient.get(client) ?? 0) + change
-    this.#pieces += change
-    if (own > 0) this.#piecesByClient.set(client, own)
-    else this.#piecesByClient.delete(client)
   }
 }
 

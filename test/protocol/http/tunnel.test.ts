@@ -163,24 +163,29 @@ describe('a tunnel', () => {
     assert.deepEqual([...left.values()], [0, 0])
   })
 
-  it('has room for a node while one network sends slow bodies from many addresses', async (t) => {
-    const { url, entrance } = await entranceAt(t, { trustedProxies: ['127.0.0.1'] }, { tunnels: 99, pieces: 8 })
-    let refused = 0
-    for (let host = 1; host <= 8; host++) {
-      const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => undefined)
-      t.after(() => socket.destroy())
-      socket.once('data', () => refused++)
-      const head = [
-        `POST ${TUNNEL_PATH} HTTP/1.1`,
-        'host: a',
-        `x-forwarded-for: 2001:db8::${host}`,
-        `${TUNNEL_HEADER}: open`,
-      ]
-      socket.write([...head, 'content-length: 9', '', ''].join('\r\n'))
-    }
-    await until(async () => refused === 4 && entrance.size === 4)
-    await transfersBothWays(clientAt(t, url))
-  })
+  for (const [senders, addressOf] of [
+    ['one network sends slow bodies from many addresses', (at: number) => `2001:db8::${at}`],
+    ['several networks send slow bodies', (at: number) => `192.0.2.${Math.ceil(at / 6)}`],
+  ] as const)
+    it(`has room for a node while ${senders}`, async (t) => {
+      const { url, entrance } = await entranceAt(t, { trustedProxies: ['127.0.0.1'] }, { tunnels: 99, pieces: 8 })
+      let refused = 0
+      for (let at = 1; at <= 24; at++) {
+        const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => undefined)
+        t.after(() => socket.destroy())
+        socket.once('data', () => refused++)
+        const head = [
+          `POST ${TUNNEL_PATH} HTTP/1.1`,
+          'host: a',
+          `x-forwarded-for: ${addressOf(at)}`,
+          `${TUNNEL_HEADER}: open`,
+        ]
+        socket.write([...head, 'content-length: 9', '', ''].join('\r\n'))
+      }
+      await until(async () => refused === 16 && entrance.size === 8)
+      await transfersBothWays(clientAt(t, url))
+      await until(async () => refused > 16)
+    })
 
   it('fails at once if its requests are cut off, or their connection has closed', async (t) => {
     const { url } = await entranceAt(t)
