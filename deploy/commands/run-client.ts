@@ -79,7 +79,7 @@ async function runBeside(
   makePrivate(folder, terminal)
   const mdns = terminal.environment.CAIRN_MDNS || 'yes'
   const options = { join: key, data: folder, host: '127.0.0.1', port: '0', logLevel: 'silent', mdns }
-  const { values } = await settingsFor('node', options, terminal)
+  const { values, origins } = await settingsFor('node', options, terminal)
   const client = await settingsFor('client', {}, terminal)
   const home = client.values.url[0] ?? ''
   const login = client.values.token === undefined ? await credentialFor(home, terminal) : undefined
@@ -89,7 +89,11 @@ async function runBeside(
   const { formats } = await import('../../formats/index.js')
   const { BuildStepWatch } = await import('../../node/serving/build-step.js')
   const watch = record ? new BuildStepWatch(randomUUID()) : undefined
-  const node = await startNode(nodeSettings(values), { version: programVersion(), buildStep: watch, onlyBorrows: true })
+  const node = await startNode(nodeSettings(values, origins), {
+    version: programVersion(),
+    buildStep: watch,
+    onlyBorrows: true,
+  })
   try {
     await untilSynced(node.url)
     const found = await visibleRepositories(new Client({ url: node.url, token }))

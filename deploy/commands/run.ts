@@ -85,9 +85,9 @@ export function addRunNode(command: Command, terminal: Terminal): Command {
 }
 
 async function runNode(typed: Record<string, string>, terminal: Terminal): Promise<void> {
-  const { values } = await settingsFor('node', typed, terminal)
+  const { values, origins } = await settingsFor('node', typed, terminal)
   await loadFormats(values)
-  const settings = nodeSettings(values)
+  const settings = nodeSettings(values, origins)
   await runPart(
     'node',
     values,

@@ -9,6 +9,7 @@ import type { TlsFiles } from '../../protocol/http/tls-files.js'
 import type { ConnectionSettings, NodeSettings, PrimarySettings, SharedJoin } from '../../protocol/process/settings.js'
 import { DEFAULT_ALARM_HOURS, DEFAULT_KEEP, keepText } from '../../protocol/rest/resources/backup-settings.js'
 import { usageError } from '../exit-code.js'
+import type { ResolvedSettings } from './resolve.js'
 import type { SettingValues } from './table.js'
 
 const FLEET_PORT_OFFSET = 1000
@@ -49,7 +50,7 @@ export function primarySettings(values: SettingValues): PrimarySettings {
   }
 }
 
-export function nodeSettings(values: SettingValues): NodeSettings {
+export function nodeSettings(values: SettingValues, origins?: ResolvedSettings['origins']): NodeSettings {
   const meshHost = listeningHost(values.meshHost ?? meshHostOf(values.host))
   if (values.meshAnnounce?.length && values.meshPort === 0)
     throw usageError('CAIRN_MESH_ANNOUNCE needs a fixed port in CAIRN_MESH_PORT')
@@ -64,7 +65,7 @@ export function nodeSettings(values: SettingValues): NodeSettings {
     meshHost,
     mdns,
     sharedJoin: sharedJoinOf(values),
-    connection: connectionOf(values),
+    connection: { ...connectionOf(values), ignoredProxy: origins?.proxy.ignored },
   }
 }
 

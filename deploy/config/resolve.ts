@@ -41,6 +41,8 @@ export interface SettingOrigin {
   text: string | undefined
   /** 'command line', 'environment', 'default', the file's path, or another program's variable. */
   source: string
+  /** Another program's variable that would apply, if its value were usable. */
+  ignored?: string
 }
 
 export interface ResolvedSettings {
@@ -130,7 +132,9 @@ function originOf(
   if (stored !== undefined) return { text: stored, source: file?.path ?? '' }
   const also = setting.also.find((name) => environment[name] && setting.kind.parse(environment[name], { folder }))
   if (also !== undefined) return { text: environment[also], source: also }
-  return { text: setting.fallback[part] ?? Object.values(setting.fallback)[0], source: 'default' }
+  const text = setting.fallback[part] ?? Object.values(setting.fallback)[0]
+  const ignored = setting.also.find((name) => environment[name])
+  return { text, source: 'default', ...(ignored && { ignored }) }
 }
 
 function parsedValue(key: SettingKey, { text, source }: SettingOrigin, sources: SettingSources): unknown {

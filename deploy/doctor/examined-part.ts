@@ -46,6 +46,6 @@ export async function localPart(
   const data = part === 'primary' && existsSync(join(below, 'version')) ? { data: below } : {}
   const resolved = await settingsFor(part, { ...typed, ...data }, terminal)
   return part === 'node'
-    ? { part, resolved, settings: nodeSettings(resolved.values) }
+    ? { part, resolved, settings: nodeSettings(resolved.values, resolved.origins) }
     : { part, resolved, settings: primarySettings(resolved.values) }
 }

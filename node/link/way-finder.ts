@@ -164,7 +164,7 @@ export class WayFinder {
       this.lookBack(port, pin)
       return socket
     } catch (error) {
-      if (ways.length === 1) this.#fail(new NoWayError(port.origin, [{ way, error }]))
+      if (ways.length === 1) this.#fail(new NoWayError(port.origin, [{ way, error }], { settings: this.#settings }))
       else if (this.#isDue(SEARCH_AGAIN_MS)) this.find(port, pin).catch(() => undefined)
       throw error
     }
@@ -198,7 +198,10 @@ export class WayFinder {
       return await search
     } catch (error) {
       if (!(error instanceof NoWayError)) throw error
-      const failure = new NoWayError(port.origin, error.failed, this.#known.ports?.[0])
+      const failure = new NoWayError(port.origin, error.failed, {
+        best: this.#known.ports?.[0],
+        settings: this.#settings,
+      })
       this.#fail(failure)
       throw failure
     } finally {

@@ -1,7 +1,13 @@
 /** The ways on which a node may reach its primary, in the order in which it tries them. */
 import { isIP } from 'node:net'
 import { z } from 'zod'
-import { rankOf, WAY_FAULTS, type WayFault, wayFaultOf } from '../../protocol/process/doctor/way-faults.js'
+import {
+  rankOf,
+  WAY_FAULTS,
+  type WayFault,
+  type WayFaultKind,
+  wayFaultOf,
+} from '../../protocol/process/doctor/way-faults.js'
 import type { ConnectionSettings } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { bareHost, proxyExceptions } from '../../protocol/runtime/outbound/no-proxy.js'
@@ -19,6 +25,8 @@ export const DIRECT: Way = { isProxied: false }
 
 /** A message names this many further ways. */
 const MOST_NAMED = 2
+/** A network that lets traffic out only through its proxy causes these faults. */
+const BEHIND_PROXY: readonly WayFaultKind[] = ['dns', 'closed', 'no_family']
 /** A proxy would take these for its own machine. */
 const isThisMachine = proxyExceptions(['localhost', '127.0.0.0/8', '::1'])
 
@@ -77,14 +85,19 @@ export interface FailedWay {
   error: unknown
 }
 
+export interface FailedSearch {
+  /** The port for nodes that should work. A former one may belong to another server by now, which tells nothing. */
+  best?: string | undefined
+  settings?: ConnectionSettings
+}
+
 /** No way leads to the primary. The message is for the operator, and names the ways with the most telling faults. */
 export class NoWayError extends RegistryError {
   readonly failed: readonly FailedWay[]
   /** The most telling failure. */
   readonly first: FailedWay & WayFault
 
-  /** `best`: the port for nodes that should work. A former one may belong to another server by now, which tells nothing. */
-  constructor(port: string, failed: readonly FailedWay[], best = port) {
+  constructor(port: string, failed: readonly FailedWay[], { best = port, settings }: FailedSearch = {}) {
     const lesser = (way: Way) => Number(way.tunnel === undefined && addressOf(way, port) !== best)
     const faults = failed.map((one) => ({ ...one, ...wayFaultOf(one.error) }))
     faults.sort(
@@ -95,7 +108,12 @@ export class NoWayError extends RegistryError {
       .slice(0, MOST_NAMED)
       .map(({ way, detail }) => `. Nor at ${addressOf(way, port)}${mannerOf(way)} (${detail})`)
     const text = `The primary at ${addressOf(first.way, port)} cannot be reached${mannerOf(first.way)} (${first.detail})`
-    super('unavailable', text + also.join(''), { code: 'cut_off', manualPage: 'nodes/networks' })
+    const isWalledIn = !first.way.isProxied && BEHIND_PROXY.includes(first.kind)
+    const unused = isWalledIn && settings && whyNotProxied(new URL(addressOf(first.way, port)), settings)
+    super('unavailable', `${text}${unused ? `. No proxy was tried, because ${unused}` : ''}${also.join('')}`, {
+      code: 'cut_off',
+      manualPage: 'nodes/networks',
+    })
     this.failed = failed
     this.first = first
   }
@@ -111,6 +129,14 @@ const NO_TUNNEL_URL = {
   kind: 'no_address',
   detail: 'CAIRN_CONNECTION is tunnel, but no https address is known for one',
 } as const
+
+/** undefined: no proxy is named, or none would help. */
+function whyNotProxied(url: URL, { kind, proxy, ignoredProxy }: ConnectionSettings): string | undefined {
+  if (isThisMachine(url) || (proxy ?? ignoredProxy) === undefined) return undefined
+  if (kind === 'direct') return 'CAIRN_CONNECTION is direct'
+  if (proxy === undefined) return `${ignoredProxy} names no HTTP proxy, and Cairn does not speak SOCKS`
+  return 'NO_PROXY or CAIRN_NO_PROXY covers this address'
+}
 
 function mannerOf({ tunnel, isProxied }: Way): string {
   return `${tunnel === undefined ? '' : ' in a tunnel'}${isProxied ? ' through the proxy' : ''}`

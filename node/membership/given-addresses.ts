@@ -1,5 +1,4 @@
 /** What the settings of a node say about the address of its primary. They count at every start, not only when the node joins. */
-import type { PrimaryAddress } from '../../protocol/contract/wire/primary-address.js'
 import { bracketed } from '../../protocol/http/address.js'
 import type { NodeSettings } from '../../protocol/process/settings.js'
 import { type JoinToken, parseJoinToken } from '../../protocol/registry/access/join-token.js'

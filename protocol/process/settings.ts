@@ -185,6 +185,8 @@ export interface ConnectionSettings {
   kind: 'auto' | 'direct' | 'proxy' | 'tunnel'
   /** As in HTTPS_PROXY, with its credentials. */
   proxy?: string | undefined
+  /** The name of a variable whose proxy Cairn cannot use, such as one for SOCKS. */
+  ignoredProxy?: string | undefined
   noProxy?: readonly string[]
   /** Where tunnels are opened, in place of the addresses that the primary names. */
   tunnelUrl?: string | undefined

@@ -5,6 +5,8 @@ import { once } from 'node:events'
 import { createServer as createHttpServer, request } from 'node:http'
 import { createServer, type Socket } from 'node:net'
 import { after, before, describe, it, type TestContext } from 'node:test'
+import { nodeSettings } from '../../../deploy/config/parts.js'
+import { resolveSettings } from '../../../deploy/config/resolve.js'
 import { exitCodeOf } from '../../../deploy/exit-code.js'
 import { WayFinder } from '../../../node/link/way-finder.js'
 import { DIRECT, NoWayError, type Way, wayName, waysTo } from '../../../node/link/ways.js'
@@ -39,6 +41,28 @@ describe('the ways to a primary', () => {
           .join(', '),
         expected,
       ))
+})
+
+describe('the message of a node that finds no way', () => {
+  const cases: [string, Record<string, string>, string | undefined][] = [
+    ['a.test', {}, undefined],
+    ['a.test', { ALL_PROXY: 'socks5://ann:secret@p.test:1080' }, 'ALL_PROXY names no HTTP proxy'],
+    ['a.test', { HTTPS_PROXY: 'p.test:3128', NO_PROXY: '.test' }, 'NO_PROXY or CAIRN_NO_PROXY covers this address'],
+    ['a.test', { HTTPS_PROXY: 'p.test:3128', CAIRN_CONNECTION: 'direct' }, 'CAIRN_CONNECTION is direct'],
+    ['a.test', { HTTPS_PROXY: 'p.test:3128' }, undefined],
+    ['localhost', { HTTPS_PROXY: 'p.test:3128' }, undefined],
+  ]
+  const error = Object.assign(new Error('not found'), { code: 'ENOTFOUND' })
+  for (const [host, environment, reason] of cases)
+    it(`to ${host} with [${Object.keys(environment)}] gives this reason for trying no proxy: ${reason ?? 'none'}`, () => {
+      const { values, origins } = resolveSettings('node', { options: {}, environment, file: undefined, folder: '/' })
+      const { connection: settings = assert.fail() } = nodeSettings(values, origins)
+      const port = new URL(`https://${host}:9080`)
+      const failed = waysTo(port, [], settings).map((way) => ({ way, error }))
+      const { message } = new NoWayError(port.origin, failed, { settings })
+      assert.equal(/No proxy was tried, because ([^,.]+)/.exec(message)?.[1], reason)
+      assert.doesNotMatch(message, /secret/)
+    })
 })
 
 describe('a node that cannot reach the port for nodes', () => {
