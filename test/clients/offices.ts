@@ -31,7 +31,7 @@ const PROFILE = `
   daemon() { "$@" >>/run/log 2>&1 </dev/null & echo $! >/run/pid; }
   systemctl() {
     case $* in
-      restart*) kill -KILL $(cat /run/pid) || true; systemctl start $2 ;;
+      restart*cairn-node) kill -KILL $(cat /run/pid) || true; systemctl start $2 ;;
       *cairn-node) daemon env $(grep ^[A-Z] /etc/cairn/node.env | tr -d \\') ${CAIRN} node ;;
       *gdnsd) daemon gdnsd start ;;
       *dnsmasq) dnsmasq --no-resolv --conf-file=/etc/dnsmasq.d/cairn.conf ;;
