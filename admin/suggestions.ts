@@ -16,15 +16,7 @@ export const SUGGESTIONS = '/admin/suggestions'
 
 /** The kinds of things whose names people type into forms. */
 export type NameKind =
-  | 'user'
-  | 'group'
-  | 'user or group'
-  | 'role'
-  | 'repository'
-  | 'project'
-  | 'node'
-  | 'package'
-  | 'folder'
+  'user' | 'group' | 'user or group' | 'role' | 'repository' | 'project' | 'node' | 'package' | 'folder'
 
 export interface SuggestionOptions {
   /** The repository that a package or folder is in. */

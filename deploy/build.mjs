@@ -22,7 +22,6 @@ const readers = files.filter((file) => file.endsWith('.reader.ts') && !file.star
 const PROGRAMS = {
   'deploy/cairn': 'deploy/cairn.ts',
   'program/format': 'deploy/format-modules/format.ts',
-  'program/format-hooks': 'deploy/format-modules/format-hooks.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
   'program/plugin-worker': 'primary/integrations/plugins/sandbox/plugin-worker.ts',
   'program/job-thread': 'primary/backups/job-thread.ts',
@@ -53,7 +52,7 @@ const common = {
   outdir,
   format: 'esm',
   platform: 'node',
-  target: 'node20.15',
+  target: 'node24.15',
   sourcemap: true,
   sourcesContent: false,
   logLevel: 'warning',

@@ -20,8 +20,8 @@ const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'b
 const parent = process.ppid
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 
-if (major < 20 || (major === 20 && minor < 15))
-  fail(`Cairn needs Node.js 20.15 or later; this is ${process.versions.node}.`)
+if (major < 26 && !(major === 24 && minor >= 15))
+  fail(`Cairn needs Node.js 26, or Node.js 24 from 24.15 on; this is ${process.versions.node}.`)
 if (process.argv[2] === 'prepare') await prepare()
 else {
   await install()
@@ -163,8 +163,7 @@ function sources() {
   )
   for (const folder of SOURCES) {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true }))
-      if (entry.isFile() && entry.name.endsWith('.ts'))
-        lines.push(statLine(join(entry.parentPath ?? entry.path, entry.name)))
+      if (entry.isFile() && entry.name.endsWith('.ts')) lines.push(statLine(join(entry.parentPath, entry.name)))
   }
   return hash(lines.sort().join('\n'))
 }

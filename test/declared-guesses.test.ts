@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { withResolvers } from '../protocol/runtime/with-resolvers.js'
 import { condaOf, repodataOf, shardPaths } from './support/conda-package.js'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 import { publishDocument } from './support/npm-package.js'
@@ -272,7 +271,7 @@ describe('guesses from declared dependencies', () => {
       const versions = { '1.0.0': { name, version: '1.0.0', dependencies, dist: { tarball: `${limited.url}a.tgz` } } }
       return tagged(Buffer.from(JSON.stringify({ name, versions })))
     }
-    const guessEnded = withResolvers<void>()
+    const guessEnded = Promise.withResolvers<void>()
     limited.answer('/app', list('app', { left: '*' }))
     limited.answer('/left', (_, response) => response.on('close', guessEnded.resolve))
     limited.answer('/other', sequence(status(429, { 'retry-after': '60' }), list('other')))

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { after, before, describe, it } from 'node:test'
-import { withResolvers } from '../protocol/runtime/with-resolvers.js'
 import { type TestFleet, testFleet, until, untilDespiteErrors } from './support/fleet.js'
 import { packed } from './support/npm-package.js'
 import { bytes, gated, hang, type ScriptedUpstream, scriptedUpstream, tagged } from './support/upstream.js'
@@ -71,7 +70,7 @@ describe('remote repositories', () => {
 
   it('a body that breaks off reaches nobody whole, and nothing of it is kept', async () => {
     const body = randomBytes(1024 * 1024)
-    const begun = withResolvers<void>()
+    const begun = Promise.withResolvers<void>()
     upstream.answer('/broken.bin', (_, response) => {
       response.writeHead(200, { 'content-length': body.length }).write(body.subarray(0, body.length / 2))
       // An earlier break would reach the client as a complete reply with an error status.

@@ -162,7 +162,7 @@ function planPackages(
 ): PlannedPackage[] {
   const packages: PlannedPackage[] = []
   const libraries = new Map<PlannedRepository, readonly string[]>()
-  for (let left = versions; left > 0; ) {
+  for (let left = versions; left > 0;) {
     const number = packages.length
     // Every repository gets one package, and the rest go mostly to the first few.
     const repository = repositories[number] ?? repositories[Math.floor(repositories.length * random() ** 3)]

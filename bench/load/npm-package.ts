@@ -95,7 +95,7 @@ function document(about: About, bytes: Buffer): Buffer {
 /** Text that compresses about as well as source code. */
 function sourceText(bytes: number): Buffer {
   const lines: string[] = []
-  for (let size = 0; size < bytes; ) {
+  for (let size = 0; size < bytes;) {
     const words = Array.from({ length: 9 }, () => WORDS[randomInt(WORDS.length)])
     const line = `  ${words.join(' ')} ${randomBytes(12).toString('base64')}\n`
     lines.push(line)

@@ -28,6 +28,7 @@ export interface VerdaccioCache {
   ttlSeconds: number
 }
 
+const VERSION = '6.10.4'
 const INSTALL_MS = 180_000
 
 /** `missing` gives the reason if Verdaccio is not available. */
@@ -36,13 +37,12 @@ export async function startVerdaccio(
   say: (sentence: string) => void,
   cache?: VerdaccioCache,
 ): Promise<Verdaccio | { missing: string }> {
-  const version = newestFor(Number(process.versions.node.split('.')[0]))
-  const home = join(packageRoot(), '.build', 'rivals', `verdaccio-${version}`)
+  const home = join(packageRoot(), '.build', 'rivals', `verdaccio-${VERSION}`)
   const program = join(home, 'node_modules', 'verdaccio', 'bin', 'verdaccio')
   const installed = join(home, 'installed')
   if (!existsSync(installed)) {
-    say(`installing Verdaccio ${version} once`)
-    const failure = await install(home, version)
+    say(`installing Verdaccio ${VERSION} once`)
+    const failure = await install(home, VERSION)
     if (failure !== undefined) return { missing: `Verdaccio could not be installed: ${failure}` }
     await writeFile(installed, '')
   }
@@ -56,14 +56,9 @@ export async function startVerdaccio(
   const env = cache ? { PATH: process.env.PATH, NODE_EXTRA_CA_CERTS: cache.authority } : process.env
   return {
     url,
-    version,
+    version: VERSION,
     process: await serve(rig, { command, args, env, ready: `${url}/-/ping`, deadlineMs: 30_000 }),
   }
-}
-
-/** The newest release that supports the running version of Node.js. */
-function newestFor(nodeMajor: number): string {
-  return nodeMajor >= 22 ? '6.10.4' : '6.8.0'
 }
 
 /** Returns the first line of the error output if it fails. */

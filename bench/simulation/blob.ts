@@ -116,7 +116,7 @@ export class MemoryStore implements Store {
       size,
       source: 'cache',
       read: async function* ({ start, end } = { start: 0, end: size }) {
-        for (let at = start; at < end; ) {
+        for (let at = start; at < end;) {
           const bytes = pieces.read(at, end) ?? missing()
           yield bytes
           at += bytes.length

@@ -88,7 +88,7 @@ export class SimulatedNode {
   async #read(blob: Blob): Promise<void> {
     const { network } = this.#parts
     const { signal } = this.#stop
-    for (let at = 0; !signal.aborted; ) {
+    for (let at = 0; !signal.aborted;) {
       try {
         const bytes = await this.blobs.open(blob.stored, SCOPE)
         for await (const chunk of bytes.read({ start: at, end: bytes.size }, signal)) {

@@ -109,7 +109,7 @@ export class BlobOrigin {
     this.#network.message(node, this.host, REQUEST_BYTES, () => void this.#pour(flow, bytes, arrived, pulse))
     watch()
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const chunk = arrived.shift()
         if (chunk) {
           watch()

@@ -18,7 +18,7 @@ export async function awaitJob(client: Client, id: string, terminal: Terminal): 
 
 /** Returns the job when it is done, has failed or was cancelled. */
 export async function endOfJob(client: Client, id: string, terminal: Terminal): Promise<JobWithLog> {
-  for (let shown = ''; ; ) {
+  for (let shown = ''; ;) {
     const job = await client.call('GET /jobs/{id}', { id })
     if (job.state === 'done' || job.state === 'failed' || job.state === 'cancelled') return job
     const { done, total, unit } = job.progress ?? {}

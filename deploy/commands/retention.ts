@@ -147,7 +147,7 @@ function preview(terminal: Terminal): Command {
 
 async function foreseen(client: Client, key: string) {
   const items: ForeseenVersion[] = []
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await client.call('POST /repositories/{key}/retention/preview', { key, body: { after } })
     items.push(...page.items)
     if (typeof page.next !== 'string') return { items, silent_nodes: listOf(page.silent_nodes) }

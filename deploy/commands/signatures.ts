@@ -130,7 +130,7 @@ async function change(
 
 async function preview(client: Client, key: string, policy: object): Promise<ListedVerdict[]> {
   const all: ListedVerdict[] = []
-  for (let after: string | null | undefined; after !== null; ) {
+  for (let after: string | null | undefined; after !== null;) {
     const body: { policy: object; after: unknown } = { policy, after }
     const page = await client.call('POST /repositories/{key}/signatures/preview', { key, body })
     all.push(...page.items)

@@ -118,7 +118,7 @@ async function fetchProofs(
 ): Promise<LockProofs> {
   const all: LockProofs = { checkpoint: '', entries: [], items: [] }
   const entries = new Map<number, LockProofs['entries'][number]>()
-  for (let left = [...locked]; left.length > 0 || all.checkpoint === ''; ) {
+  for (let left = [...locked]; left.length > 0 || all.checkpoint === '';) {
     const [items = []] = pagesOf(left)
     const length = all.checkpoint === '' ? {} : { length: Number(all.checkpoint.split('\n')[1]) }
     const reply = await client.call('POST /repositories/{key}/prove', { key, body: { items, ...asked, ...length } })

@@ -23,7 +23,7 @@ export async function authoritiesFile(site: string, home: Home): Promise<Setting
   const path = join(cairnFolder(home), 'authorities.pem')
   if (url.protocol !== 'https:' || !(existsSync(path) || (await handshake(url)) === 'unknown authority'))
     return undefined
-  const all = await trustedAuthorities(process.env, process.platform)
+  const all = await trustedAuthorities(process.env)
   const distinct = new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem.replaceAll('\r', '')]))
   return {
     path,

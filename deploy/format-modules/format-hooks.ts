@@ -2,22 +2,12 @@
  * Tells Node how to find what format modules import. `cairn/format` is always that of the running program, even where another copy of Cairn
  * is installed beside the module, since the program recognises errors by their class.
  */
+import type { ResolveHookSync } from 'node:module'
 
 /** Put before the URL of a file, it makes the file an ES module, whatever a package.json above it says. */
 export const ES_MODULE = 'cairn-module:'
 
-interface Resolution {
-  url: string
-  format?: 'module'
-  shortCircuit: true
-}
-
-/** Works in Node's thread for hooks, where `next` returns a promise, and in the main thread. */
-export function resolve<C, R>(
-  specifier: string,
-  context: C,
-  next: (specifier: string, context: C) => R,
-): R | Resolution {
+export const resolve: ResolveHookSync = (specifier, context, next) => {
   if (specifier === 'cairn/format') return { url: new URL('./format.js', import.meta.url).href, shortCircuit: true }
   if (specifier.startsWith(ES_MODULE))
     return { url: specifier.slice(ES_MODULE.length), format: 'module', shortCircuit: true }

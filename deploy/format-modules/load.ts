@@ -1,6 +1,6 @@
 /** Imports format modules into this process, where they have all its rights, and adds their formats to the built-in ones. */
 import { realpath, stat } from 'node:fs/promises'
-import module from 'node:module'
+import { registerHooks } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { addFormat, formats } from '../../formats/index.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -9,7 +9,7 @@ import { ES_MODULE, resolve } from './format-hooks.js'
 
 /** Throws `invalid` with a sentence that names the file and its fault. A file that is named again is loaded once. */
 export async function loadModules(files: readonly string[]): Promise<void> {
-  installHooks()
+  registerHooks({ resolve })
   for (const file of files) {
     const refuse = (fault: string, cause?: unknown) =>
       new RegistryError('invalid', `The format module ${file} ${fault}`, { code: 'format_module', cause })
@@ -26,12 +26,6 @@ export async function loadModules(files: readonly string[]): Promise<void> {
     if (found.length === 0) throw refuse('exports no format, which is an object with a name, routes and hashes')
     for (const value of found) if (!formats.some((one) => one === value)) addFormat(checkFormat(value, formats, refuse))
   }
-}
-
-/** `registerHooks` needs no thread, and exists from Node 22.15 on. */
-function installHooks(): void {
-  if ('registerHooks' in module && typeof module.registerHooks === 'function') module.registerHooks({ resolve })
-  else module.register(new URL('./format-hooks.js', import.meta.url))
 }
 
 async function locate(file: string): Promise<string> {

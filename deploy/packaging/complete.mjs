@@ -11,9 +11,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
 const dist = resolve(root, process.argv[2] ?? 'dist')
 const readJson = (...path) => JSON.parse(readFileSync(join(...path), 'utf8'))
 
-/** The files of each package that are used. 115, 127 and 137 stand for Node 20, 22 and 24. */
+/** The files of each package that are used. 137 stands for Node 24, and 147 for Node 26, which only official releases support. */
 const COPIED = {
-  'uWebSockets.js': /^(uws\.js|ESM_wrapper\.mjs|uws_linux_(x64|arm64)_(115|127|137)\.node)$/,
+  'uWebSockets.js': /^(uws\.js|ESM_wrapper\.mjs|uws_linux_(x64|arm64)_(137|147)\.node)$/,
   'classic-level': /^(binding\.js|prebuilds\/(linux-x64|linux-arm64|darwin-x64\+arm64)\/.+)$/,
   'node-gyp-build': /^(index|node-gyp-build)\.js$/,
 }

@@ -104,7 +104,7 @@ class Fetching {
 
   async #attempts(): Promise<FetchedFile> {
     const retryMs = this.#options.retryMs ?? RETRY_MS
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const before = this.#size
       try {
         return await this.#attempt()
@@ -144,7 +144,7 @@ class Fetching {
   }
 
   async #append(chunk: Uint8Array): Promise<void> {
-    for (let done = 0; done < chunk.length; ) {
+    for (let done = 0; done < chunk.length;) {
       const { bytesWritten } = await this.#file.write(chunk, done, chunk.length - done, this.#size + done)
       done += bytesWritten
     }

@@ -231,7 +231,7 @@ export class ImportConversation {
 async function* pagesOf<Page extends { next: string | null }>(
   read: (query: { limit: number; after: string | undefined }) => Promise<Page>,
 ): AsyncGenerator<Page> {
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await read({ limit: 1000, after })
     yield page
     if (page.next === null) return

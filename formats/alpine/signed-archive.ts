@@ -48,7 +48,7 @@ export class SignedArchive {
     const streams: Buffer[] = []
     const signatures: RsaSignature[] = []
     const tooLong = (): Error => brokenArchive(`begins with more than ${limit} bytes of signatures and control files`)
-    for (let left = limit; ; ) {
+    for (let left = limit; ;) {
       const files = new Map<string, Buffer>()
       this.#files = files
       const content = await collect(this.#stream(), left, tooLong)

@@ -28,7 +28,7 @@ export async function readList(
   const budget = new Budget(WHAT, LIMITS)
   const listed = new Map<string, ListedCollectionVersion>()
   const followed = new Set<string>()
-  for (let bytes = first; ; ) {
+  for (let bytes = first; ;) {
     budget.spend('bytes', bytes.length)
     const { entries, next } = await parsePage(bytes)
     budget.spend('versions', entries.length)

@@ -42,7 +42,7 @@ export class ArReader {
   }
 
   write(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; )
+    for (let at = 0; at < chunk.length;)
       at += this.#member ? this.#body(this.#member, chunk.subarray(at)) : this.#begin(chunk.subarray(at))
   }
 

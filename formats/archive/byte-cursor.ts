@@ -25,7 +25,7 @@ export class ByteCursor {
 
   /** Yields the next `size` bytes as they arrive. Each chunk is valid until the next one is requested. */
   async *part(size: number): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       const chunk = await this.#next(left)
       left -= chunk.length
       yield chunk

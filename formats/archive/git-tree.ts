@@ -97,7 +97,7 @@ async function fromPack(
 function packIn(reply: Buffer): Buffer {
   const budget = new Budget("The forge's answer", { packets: 100_000 })
   const parts: Buffer[] = []
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     budget.spend('packets')
     const length = Number.parseInt(reply.toString('latin1', at, at + 4), 16)
     if (Number.isNaN(length)) throw malformedGitData()
@@ -127,7 +127,7 @@ async function filesBelow(top: string, read: ReadGitObject): Promise<Map<string,
   for (const [prefix, folder] of folders) {
     const tree = await read(folder)
     if (!tree) return undefined
-    for (let at = 0; at < tree.length; ) {
+    for (let at = 0; at < tree.length;) {
       if (pace.isDue) await pace.rest()
       const [space, zero] = [tree.indexOf(' ', at), tree.indexOf(0, at)]
       const end = zero + 1 + top.length / 2

@@ -105,7 +105,7 @@ export class GzipMembers {
 
   async #take(size: number): Promise<Buffer> {
     const taken = Buffer.alloc(size)
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       if (!(await this.hasMore())) throw damaged()
       const part = this.#advance(size - at)
       taken.set(part, at)

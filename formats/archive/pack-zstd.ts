@@ -18,18 +18,8 @@ const RESET = Buffer.concat(
 let library: Promise<Zstd> | undefined
 
 function zstd(): Promise<Zstd> {
-  library ??= import('@hpcc-js/wasm-zstd').then((loaded) => loaded.Zstd.load()).then(withFastCopies)
+  library ??= import('@hpcc-js/wasm-zstd').then((loaded) => loaded.Zstd.load())
   return library
-}
-
-/** The library spreads each result into an array of numbers, which takes three times as long as compressing. Its version is pinned. */
-function withFastCopies(loaded: Zstd): Zstd {
-  const heap: Record<'heapView' | 'heapToUint8Array', (place: unknown) => Uint8Array> = Reflect.get(
-    loaded,
-    '_mainModule',
-  )
-  heap.heapToUint8Array = (place) => heap.heapView(place).slice()
-  return loaded
 }
 
 /** Equal content gives equal bytes on every machine. The frame tells its size. */
@@ -61,7 +51,7 @@ function continued(frame: Uint8Array): Buffer {
   const isOneSegment = (descriptor & 0x20) !== 0
   const sizeBytes = descriptor >> 6 === 0 ? Number(isOneSegment) : 1 << (descriptor >> 6)
   const blocks = Buffer.concat([RESET, frame.subarray(5 + Number(!isOneSegment) + sizeBytes)])
-  for (let at = 0; at < blocks.length; ) {
+  for (let at = 0; at < blocks.length;) {
     const header = blocks.readUIntLE(at, 3)
     at = blocks.writeUIntLE(header & ~1, at, 3) + (((header >> 1) & 3) === REPEATED ? 1 : header >> 3)
   }

@@ -53,7 +53,7 @@ export function parseHeader(block: Buffer): Header {
  */
 export function parsePax(records: Buffer): Extension {
   const extension: Extension = {}
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const space = records.indexOf(0x20, at)
     const length = space < 0 ? 0 : decimal(records.toString('latin1', at, space))
     const end = at + length

@@ -17,7 +17,7 @@ export const MAX_32 = 0xffff_ffff
 export function parseExtra(fields: Buffer, said: Extra & { name: string }): Extra {
   let wide: Extra | undefined
   // Some tools pad with fewer bytes than the header of a field has.
-  for (let at = 0; at + 4 <= fields.length; ) {
+  for (let at = 0; at + 4 <= fields.length;) {
     const content = at + 4
     const end = content + fields.readUInt16LE(at + 2)
     if (end > fields.length) throw brokenZip('has an entry with a broken extra field')

@@ -57,7 +57,7 @@ export async function readDirectory(bytes: Bytes, limits: ZipLimits, signal?: Ab
   if (end.size > limits.directory) throw brokenZip(`has a directory of more than ${limits.directory} bytes`)
   const directory = await readRange(bytes, end.offset, end.offset + end.size, signal)
   const entries: ZipEntry[] = []
-  for (let at = 0; at < directory.length; ) {
+  for (let at = 0; at < directory.length;) {
     if (entries.length === end.entries) throw brokenZip('has more in its directory than it says')
     const { entry, length } = parseHeader(directory.subarray(at), limits)
     entries.push(entry)

@@ -35,7 +35,7 @@ export class Frames {
 
   /** Yields the next `length` bytes, and throws `invalid` if any follow. Each chunk is valid until the next one is requested. */
   async *rest(length: number): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       const part = await this.#some(left)
       left -= part.length
       yield part
@@ -51,7 +51,7 @@ export class Frames {
 
   async #exactly(length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length)
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       const part = await this.#some(length - filled)
       bytes.set(part, filled)
       filled += part.length

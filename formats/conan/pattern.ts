@@ -47,7 +47,7 @@ function parsePart([part, others, some]: RegExpMatchArray): PatternPart {
 /** Only the last `*` is ever tried with a longer text, so the time grows with the product of the two lengths. */
 function matches(parts: readonly PatternPart[], text: string): boolean {
   let [at, star, covered] = [0, -1, 0]
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     const part = parts[at]
     if (part === ANY_TEXT) {
       star = at++

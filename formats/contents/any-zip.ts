@@ -41,7 +41,7 @@ const [STORED, DEFLATED, ENCRYPTED] = [0, 8, -1]
 export async function* entriesOfZip(span: ByteSpan, reading: ZipReading): AsyncIterable<AnyZipEntry> {
   const [directory, contents] = [new SpanWindow(span, reading), new SpanWindow(span, reading)]
   const { first, end, shift } = await findDirectory(directory)
-  for (let at = first; at < end; ) {
+  for (let at = first; at < end;) {
     const header = await directory.bytes(at, HEADER)
     if (header.toString('latin1', 0, 4) !== 'PK\x01\x02')
       throw brokenZip('has something else than entries in its directory')

@@ -60,7 +60,7 @@ async function headersOf(
   parse: (header: Buffer) => MemberHeader | undefined,
 ): Promise<ArchiveMember[]> {
   const members: ArchiveMember[] = []
-  for (let at = first; members.length < MAX_MEMBERS; ) {
+  for (let at = first; members.length < MAX_MEMBERS;) {
     const header = await beginning(partOf(span, at, headerBytes), headerBytes, signal)
     const member = header.length < headerBytes ? undefined : parse(header)
     if (!member) break

@@ -43,7 +43,7 @@ export class DebReader {
 
   /** Reads no more than the control file. Throws `invalid`. */
   async begin(): Promise<DebControl> {
-    for (let size = 0; !this.#packed; ) {
+    for (let size = 0; !this.#packed;) {
       if (size > BEGINNING_LIMIT) throw pastLimit('The package', BEGINNING_LIMIT, 'leading bytes')
       const chunk = await this.#next()
       if (!chunk) throw invalid('has no control.tar')

@@ -35,7 +35,7 @@ export async function* chartsIn(index: Uint8Array): AsyncGenerator<readonly [nam
   if (indent === undefined) return
   // A line without indentation ends the entries.
   const heads = new RegExp(`^(?:[^\\s#]| {${indent.length}}(?=[^\\s#-])(.+?):(?=\\s).*\\r?\\n?)`, 'gm')
-  for (let head = heads.exec(rest); head?.[1] !== undefined; ) {
+  for (let head = heads.exec(rest); head?.[1] !== undefined;) {
     const [name, from] = [Buffer.from(head[1], 'latin1').toString(), heads.lastIndex]
     if (pace.isDue) await pace.rest()
     head = heads.exec(rest)
@@ -72,7 +72,7 @@ export async function* versionsIn(part: Uint8Array): AsyncGenerator<YamlValue> {
   const [dash] = /^ *-(?=\s)/m.exec(text) ?? []
   if (dash === undefined) return
   const dashes = new RegExp(`^ {${dash.length - 1}}-(?=\\s)`, 'gm')
-  for (let item = dashes.exec(text); item; ) {
+  for (let item = dashes.exec(text); item;) {
     const from = dashes.lastIndex
     item = dashes.exec(text)
     const version = Buffer.concat([Buffer.alloc(dash.length, ' '), part.subarray(from, item?.index)])

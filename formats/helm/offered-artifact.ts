@@ -54,7 +54,7 @@ export async function offeredPart(
 
 async function versionWith(repository: Repository, name: string, digest: string): Promise<string | undefined> {
   const held = new Map<string, FileRecord>()
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page: FileRecord[] = await repository.files({ prefix: `${name}/${name}-`, after, limit: PAGE })
     for (const file of page) held.set(file.path, file)
     after = page[PAGE - 1]?.path

@@ -72,7 +72,7 @@ export async function recordBlobs(
     return [{ kind: 'publish', manifest: { ...shared, version, files: [file] } }]
   }
   const unrecorded = async () => (await Promise.all([...blobs].map(stepsFor))).flat()
-  for (let steps = await unrecorded(); steps.length > 0; ) {
+  for (let steps = await unrecorded(); steps.length > 0;) {
     try {
       await call.target().commit(steps, call.principal)
       return

@@ -71,7 +71,7 @@ function sortNewestFirst(builds: SnapshotBuild[]): void {
     if (one.version.first > (lastWithNumber.get(one.build.number)?.version.first ?? -1))
       lastWithNumber.set(one.build.number, one)
   const successors = new Set<SnapshotBuild>()
-  for (let newest = builds[0]; newest; ) {
+  for (let newest = builds[0]; newest;) {
     const next = lastWithNumber.get(newest.build.number + 1)
     if (!next || next.version.publishedAt <= newest.version.publishedAt) break
     successors.add(next)

@@ -108,7 +108,7 @@ async function contentHash(bytes: Bytes, signal?: AbortSignal): Promise<string |
 function* withoutSignature(rest: Buffer, size: number, signature: ZipEntry): Generator<Buffer, void, undefined> {
   const removed = signature.limit - signature.offset
   let removedHeader = 0
-  for (let at = 0; at < size; ) {
+  for (let at = 0; at < size;) {
     const length = HEADER + rest.readUInt16LE(at + 28) + rest.readUInt16LE(at + 30) + rest.readUInt16LE(at + 32)
     const header = rest.subarray(at, at + length)
     const offset = header.readUInt32LE(42)

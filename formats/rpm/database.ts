@@ -91,7 +91,7 @@ const NUMBER_WIDTHS = [0, 1, 2, 3, 4, 6, 8, 8]
 function columnsOf(payload: Buffer): Buffer[] {
   const { value: headerSize, end } = varintAt(payload, 0)
   const columns: Buffer[] = []
-  for (let at = end, content = headerSize; at < headerSize && columns.length < MOST_COLUMNS; ) {
+  for (let at = end, content = headerSize; at < headerSize && columns.length < MOST_COLUMNS;) {
     const type = varintAt(payload, at)
     const size = type.value >= 12 ? Math.floor((type.value - 12) / 2) : (NUMBER_WIDTHS[type.value] ?? 0)
     columns.push(payload.subarray(content, content + size))
@@ -149,7 +149,7 @@ export function* headersInBerkeley(file: Buffer): StoredHeaders {
       const item = numberAt(page, BERKELEY.header + 2 * i, 2)
       if (page[item] !== BERKELEY.onOtherPages) continue
       const parts: Buffer[] = []
-      for (let next = numberAt(page, item + 4, 4); next !== 0; ) {
+      for (let next = numberAt(page, item + 4, 4); next !== 0;) {
         if (parts.length * pages.size > MOST_HEADER_BYTES) throw new RangeError('A header is too large')
         const overflow = pages.visit(next)
         parts.push(overflow.subarray(BERKELEY.header, BERKELEY.header + numberAt(overflow, 22, 2)))

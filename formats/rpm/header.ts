@@ -105,7 +105,7 @@ export class RpmHeader {
     if (!STRINGS.has(type)) throw invalidRpm(`has no text in its tag ${tag}`)
     if (count > MAX_VALUES || offset + count > this.#store.length) throw outside(tag)
     const found: string[] = []
-    for (let at = offset; found.length < Math.min(count, most); ) {
+    for (let at = offset; found.length < Math.min(count, most);) {
       const end = this.#store.indexOf(0, at)
       if (end < 0) throw outside(tag)
       found.push(decode(this.#store.subarray(at, end)))

@@ -23,7 +23,7 @@ export async function recordedList(repository: Repository, path: string): Promis
 }
 
 export async function* namesIn(repository: Repository): AsyncGenerator<string, void, undefined> {
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = await repository.packages({ limit: PAGE, after })
     for (const { name } of page) yield name
     const last = page.at(-1)

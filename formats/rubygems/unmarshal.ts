@@ -50,7 +50,7 @@ class MarshalReader {
     if (type === '{') return this.#fields(depth)
     if (type === '[') {
       const values: unknown[] = []
-      for (const count = this.#number(); values.length < count; ) values.push(this.value(depth + 1))
+      for (const count = this.#number(); values.length < count;) values.push(this.value(depth + 1))
       return values
     }
     if (!'Uuo'.includes(type)) throw unreadable()

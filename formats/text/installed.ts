@@ -20,7 +20,7 @@ export function* packagesInParagraphs(
 ): InstalledItems {
   /** Whether the window begins in the middle of a long paragraph. */
   let isRest = false
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const window = content.subarray(at, at + PARAGRAPH_BYTES + 1)
     const end = window.length > PARAGRAPH_BYTES ? window.lastIndexOf(EMPTY_LINE) : window.length
     const isCut = end < 0

@@ -51,7 +51,7 @@ function damagedIn(table: Buffer): TableBlock[] {
 function blocksIn(index: Buffer): TableBlock[] {
   const end = index.length - 4 * (index.readUInt32LE(index.length - 4) + 1)
   const blocks: TableBlock[] = []
-  for (const reader = new TableReader(index); reader.at < end; ) {
+  for (const reader = new TableReader(index); reader.at < end;) {
     const [, keyBytes] = [reader.number(), reader.number(), reader.number()]
     reader.at += keyBytes
     blocks.push(reader.block())
@@ -84,7 +84,7 @@ function crcOfWord(word: number, behind: number): number {
 function unsnappy(packed: Buffer): Buffer {
   const reader = new TableReader(packed)
   const out = Buffer.alloc(reader.number())
-  for (let size = 0; size < out.length; ) {
+  for (let size = 0; size < out.length;) {
     const tag = reader.fixed(1)
     const [kind, rest] = [tag & 3, tag >>> 2]
     if (kind === 0) {

@@ -214,7 +214,7 @@ export class Leasing implements Ledger {
   #withhold(refused: readonly [PendingEntry, WithheldMark][]): Promise<void> {
     const { pending } = this.#options
     return this.#turn.run(async () => {
-      for (let next = refused; next.length > 0; ) {
+      for (let next = refused; next.length > 0;) {
         const hidden: PendingEntry[] = []
         for (const [entry, mark] of next) if (await this.#withholding.mark(entry, mark)) hidden.push(entry)
         if (hidden.length === 0) return

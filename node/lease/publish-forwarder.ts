@@ -114,7 +114,7 @@ export class PublishForwarder {
   async #seen({ id, scope }: LeaseRecord, last: number, signal: AbortSignal): Promise<boolean> {
     const { pending } = this.#options
     const isCopied = () => pending.of(id).some((entry) => entry.number >= last && pending.isVisible(entry))
-    for (const endMs = wallClock.now() + OWN_WRITE_MS; wallClock.now() < endMs; ) {
+    for (const endMs = wallClock.now() + OWN_WRITE_MS; wallClock.now() < endMs;) {
       if (isCopied() || (await pending.isInLog({ scope, lease: id, number: last }))) return true
       await pause(wallClock, LOOK_MS, signal)
     }

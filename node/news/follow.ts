@@ -183,7 +183,7 @@ export class LogFollower {
     // Entries that a baseline made unnecessary are needed for this.
     await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, this.#stop.signal)
     const end = replica.head.number
-    for (let after = 0; after < end; ) {
+    for (let after = 0; after < end;) {
       const reply = await link.request('GET', `/fleet/v1/log?after=${after}&limit=${PAGE}`, {
         signal: this.#stop.signal,
       })

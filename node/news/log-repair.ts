@@ -33,7 +33,7 @@ export async function repairLog(
   const log: KnownLog = { epoch, length, root: replica.root }
   const begunMs = performance.now()
   let [repaired, read] = [0, 0]
-  for (let start = from - (from % MAX_RANGE); start < length; ) {
+  for (let start = from - (from % MAX_RANGE); start < length;) {
     signal.throwIfAborted()
     const end = rangeEnd(start, log)
     const held = await replica.entries(start, end)

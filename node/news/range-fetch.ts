@@ -88,7 +88,7 @@ export class RangeFetch {
   async fetch(log: KnownLog, start: number, end: number, signal: AbortSignal): Promise<FetchedRange[]> {
     const held = await this.#options.held(start, end)
     const fetched: FetchedRange[] = []
-    for (let at = start, bytes = 0; at < start + held.length && bytes < FETCH_BYTES; ) {
+    for (let at = start, bytes = 0; at < start + held.length && bytes < FETCH_BYTES;) {
       const [whole, known] = [pieceAt(at, end), start + held.length - at]
       const count = whole <= known ? whole : 2 ** Math.floor(Math.log2(known))
       const part = await this.#part(log, at, held.slice(at - start, at - start + count), signal)

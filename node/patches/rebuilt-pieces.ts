@@ -18,7 +18,7 @@ export async function* rebuiltPieces(
       yield { gapEnd: Math.ceil(done / pieceBytes) }
       continue
     }
-    for (let rest = part; rest.length > 0; ) {
+    for (let rest = part; rest.length > 0;) {
       const [index, filled] = [Math.floor(done / pieceBytes), done % pieceBytes]
       if (filled === 0) bytes = Buffer.allocUnsafeSlow(Math.min(pieceBytes, size - done))
       const fitting = rest.subarray(0, bytes.length - filled)

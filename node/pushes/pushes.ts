@@ -10,7 +10,6 @@ import type { HttpRequest } from '../../protocol/http/request.js'
 import { abortable } from '../../protocol/runtime/abortable.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import type { Cache } from '../../protocol/stores/cache/cache.js'
 import { BodyCopy, type CopySpace } from './body-copy.js'
 import { dropAll, UnfinishedUploads } from './unfinished-uploads.js'
@@ -83,7 +82,7 @@ export class Pushes {
 
   begin({ path, length }: Pick<HttpRequest, 'path' | 'length'>, hasBody: boolean): Push {
     const copy = new BodyCopy(this.#space)
-    const ended = withResolvers<void>()
+    const ended = Promise.withResolvers<void>()
     const noteSent = (): void => {
       this.#ending.add(ended.promise)
       void ended.promise.then(() => this.#ending.delete(ended.promise))

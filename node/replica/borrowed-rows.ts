@@ -100,7 +100,7 @@ export class BorrowedRows implements RepositoryRows {
   ): AsyncIterable<{ key: RowKey<T>; value: Tables[T] }> {
     // Callers pass their own page requests as scans, with further fields. JSON leaves out those that are undefined.
     const scan = { name, prefix, after, anyCase } as RowScan
-    for (let beyond: { name: string; sub: string } | undefined; ; ) {
+    for (let beyond: { name: string; sub: string } | undefined; ;) {
       const { rows, isLast } = await this.#about<RowPage<Tables[T]>>({ kind: 'scan', table, scope, scan, beyond })
       for (const [name, sub, value] of rows) {
         if (beyond && beyond.name !== name) scan.after = beyond.name

@@ -10,7 +10,7 @@ export async function* pagedFiles(
   scope: string,
   prefix?: string,
 ): AsyncGenerator<FileRecord, void, undefined> {
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = { limit: PAGE, ...(prefix ? { prefix } : {}), ...(after === undefined ? {} : { after }) }
     const files = await metadata.files(scope, page)
     yield* files

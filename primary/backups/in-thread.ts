@@ -40,10 +40,7 @@ export interface KeptBlobsQuestion {
 
 export type ToJobThread = 'stop' | { kept: KeptBlob[] } | { failure: ThreadFailure }
 export type FromJobThread =
-  | { done: number; unit: 'tables' | 'files' }
-  | KeptBlobsQuestion
-  | { report: unknown }
-  | { failure: ThreadFailure }
+  { done: number; unit: 'tables' | 'files' } | KeptBlobsQuestion | { report: unknown } | { failure: ThreadFailure }
 
 export interface VaultTaskOptions extends Pick<VaultCreateOptions, 'declared' | 'database' | 'onProgress'> {
   signal: AbortSignal

@@ -63,7 +63,7 @@ export class Copy {
 
   async run(): Promise<void> {
     const { journal } = this.#parts
-    for (let before = -1; this.#done > before; ) {
+    for (let before = -1; this.#done > before;) {
       before = this.#done
       await journal.reopen(['early'])
       await this.#pass()

@@ -273,7 +273,7 @@ export class Journal {
   /** Yields items in the order of copying, or in reverse order for files that are gone. Parts are left out. */
   async *inState(state: 'pending' | 'gone'): AsyncGenerator<JournalItem, void, undefined> {
     const [beyond, order] = state === 'pending' ? ['>', 'asc'] : ['<', 'desc']
-    for (let turn = state === 'pending' ? '' : '\u{10ffff}'; ; ) {
+    for (let turn = state === 'pending' ? '' : '\u{10ffff}'; ;) {
       const rows = await this.#query<ItemRow>(
         `select * from import_item where repository = $1 and ${IS_OPEN} and state = $2 and not is_part and turn ${beyond} $3
          order by turn ${order} limit ${PAGE}`,
@@ -288,7 +288,7 @@ export class Journal {
 
   /** Yields the copied items that have tags. */
   async *tagged(): AsyncGenerator<JournalItem, void, undefined> {
-    for (let id = ''; ; ) {
+    for (let id = ''; ;) {
       const { rows } = await this.#db.query<ItemRow>({
         text: `select * from import_item where repository = $1 and id > $2 and state = 'done' and recorded is not null
                  and item like '%"tags":["%' order by id limit ${PAGE}`,

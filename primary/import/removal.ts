@@ -12,7 +12,7 @@ import { followState } from './version-state.js'
  */
 export async function removeGone(destination: Destination, journal: Journal): Promise<number> {
   let removed = 0
-  for (let before = -1; removed > before; ) {
+  for (let before = -1; removed > before;) {
     before = removed
     for await (const gone of journal.inState('gone')) {
       const reason = await refusalOf(destination, journal, gone)

@@ -16,7 +16,7 @@ export function followTiles(logReader: Pick<LogReader, 'project' | 'head'>): Fol
       return {}
     },
     update: async (progress) => {
-      for (const last = logReader.head.number; progress.number < last; ) {
+      for (const last = logReader.head.number; progress.number < last;) {
         const first = Math.floor(progress.number / TILE)
         const end = Math.min(last, (first + TILES_AT_ONCE) * TILE)
         const count = Math.floor(end / TILE) - first

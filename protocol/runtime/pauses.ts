@@ -6,7 +6,7 @@ export async function* withPauses<T>(
   ms: number,
 ): AsyncGenerator<T | undefined, void, undefined> {
   try {
-    for (let next = values.next(); ; ) {
+    for (let next = values.next(); ;) {
       const result = await orPause(next, ms)
       if (result?.done) return
       yield result?.value

@@ -34,7 +34,7 @@ export function splitLine(line: string): ShellLine | undefined {
   const word = (): ShellWord | undefined => {
     const parts: ShellWord = take(/~(?=\/)/y) ? [{ variable: 'HOME' }] : []
     let isQuoted = false
-    for (const start = at; ; ) {
+    for (const start = at; ;) {
       if (take(/"/y)) isQuoted = !isQuoted
       const text = isQuoted
         ? take(IN_QUOTES)?.[0]

@@ -37,7 +37,7 @@ try {
   let part = Buffer.allocUnsafeSlow(PART_BYTES)
   let filled = 0
   for await (const piece of unpackers[workerData as Packing](arriving())) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (filled === PART_BYTES) {
         await send(part)
         part = Buffer.allocUnsafeSlow(PART_BYTES)

@@ -72,16 +72,7 @@ export function sees(world: World, asker: Asker, place: Place): boolean {
  * on any path; `publish`: whoever may write on any path; `listing user`: a known user who may read any path.
  */
 export type Need =
-  | Action
-  | 'login'
-  | 'anyone'
-  | 'account'
-  | 'user'
-  | 'see'
-  | 'look'
-  | 'list'
-  | 'listing user'
-  | 'publish'
+  Action | 'login' | 'anyone' | 'account' | 'user' | 'see' | 'look' | 'list' | 'listing user' | 'publish'
 
 export interface Question {
   need: Need

@@ -9,7 +9,6 @@ import { delimiter, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { packageRoot } from '../../deploy/root.js'
-import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { jar, pom } from '../formats/maven/jar.js'
 import { type TestFleet, testFleet, untilDespiteErrors } from '../support/fleet.js'
 import { packed } from '../support/npm-package.js'
@@ -225,7 +224,7 @@ describe('publishing in the console', missing(CHROMIUM), () => {
   })
 
   it('an upload can be cancelled, and the next one waits for it', async () => {
-    const held = withResolvers<void>()
+    const held = Promise.withResolvers<void>()
     await page.route(/do=append/, async (route) => {
       await held.promise
       await route.continue().catch(() => undefined)

@@ -125,7 +125,7 @@ export class Engine {
       said = (said + text).slice(-2000)
     })
     this.#daemon = daemon
-    for (const end = Date.now() + START_MS; lives(daemon) && Date.now() < end; ) {
+    for (const end = Date.now() + START_MS; lives(daemon) && Date.now() < end;) {
       if ((await run(this.#kind.client, [...this.#own(), 'version'], this.#options)).code === 0) return
       await new Promise((resolve) => setTimeout(resolve, 100))
     }

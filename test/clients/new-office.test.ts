@@ -4,7 +4,6 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { CODE } from '../machines/office.js'
 import { manualBlock } from '../support/manual-blocks.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -60,7 +59,7 @@ describe('a new office behind a proxy', { skip }, () => {
     name: string,
     command: (onOutput: (text: string) => void) => Promise<string>,
   ): Promise<string> {
-    const { promise: shown, resolve } = withResolvers<string>()
+    const { promise: shown, resolve } = Promise.withResolvers<string>()
     const running = command((text) => {
       const [code] = CODE.exec(text) ?? []
       if (code !== undefined) resolve(code)

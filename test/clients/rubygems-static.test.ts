@@ -62,7 +62,7 @@ describe('gem servers without a compact index', { skip: missing(GEM).skip || mis
     upstreams.push(upstream)
     for (const entry of await readdir(root, { recursive: true, withFileTypes: true }))
       if (entry.isFile()) {
-        const path = join(entry.parentPath ?? entry.path, entry.name)
+        const path = join(entry.parentPath, entry.name)
         upstream.answer(`/${relative(root, path)}`, bytes(await readFile(path)))
       }
     await fleet.repository(key, 'rubygems', { type: 'remote', upstream: upstream.url })

@@ -10,7 +10,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync'
+} from 'typescript/sync'
 import { anyOf, type Shape, type ShapeMembers } from './shape.js'
 
 export interface FormatTypes {
@@ -32,7 +32,7 @@ export function formatTypes(root: string): FormatTypes {
   )
   const api = new API({ cwd: root })
   try {
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config)
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)
     const file = project?.program.getSourceFile(entry)
     const module = file && project?.checker.getSymbolAtLocation(file)
     if (!project || !module) throw new Error(`The compiler does not find ${entry}`)

@@ -147,12 +147,11 @@ describe('the installed program', () => {
 
   before(async () => {
     await cp(example, join(dir, 'my-format.js'))
-    const engine = process.versions.modules === '115' ? ['--http-engine', 'uws'] : []
-    registry = await startRegistry(program, ['--nodes', '0', '--formats', 'my-format.js', ...engine])
+    registry = await startRegistry(program, ['--nodes', '0', '--formats', 'my-format.js'])
   })
   after(() => registry?.stop())
 
-  it('serves an uploaded file, with the binaries of uWebSockets.js and Level that it brings', async () => {
+  it('serves an uploaded file, with the binary of Level that it brings', async () => {
     const { site, authorization } = registry
     const url = `${site}/repository/generic-local/a.txt`
     assert.equal((await fetch(url, { method: 'PUT', body: 'hello', headers: { authorization } })).status, 201)

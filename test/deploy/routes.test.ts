@@ -66,8 +66,7 @@ it('deploy/ reaches REST only by routes, and reads no reply as a mere record', (
 /** The routes in which the compiler would accept any name of a field. */
 type Loose<Route, Value> = string extends keyof Value ? Route : never
 type LooseRoute =
-  | { [R in JsonRoute]: Loose<R, ReplyOf<R>> }[JsonRoute]
-  | { [R in ListRoute]: Loose<R, ItemOf<R>> }[ListRoute]
+  { [R in JsonRoute]: Loose<R, ReplyOf<R>> }[JsonRoute] | { [R in ListRoute]: Loose<R, ItemOf<R>> }[ListRoute]
 
 /** It is only compiled. */
 export async function mistakes(client: Client, loose: LooseRoute): Promise<unknown[]> {

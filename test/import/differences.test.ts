@@ -210,7 +210,7 @@ describe('files that differ from the source of an import', () => {
     source.repositories.push({ name: 'named-2', format: 'generic' }, { name: 'named/a', format: 'generic' })
     await moving.apply({ plan: plan.replace('deletions: true', 'deletions: false') })
     const paged = []
-    for (let next: string | null = ''; next !== null; ) {
+    for (let next: string | null = ''; next !== null;) {
       const page = importReport.parse(
         await fleet.api('GET', `${moving.path}/report?limit=1${next && `&after=${next}`}`),
       )

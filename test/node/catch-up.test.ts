@@ -74,7 +74,7 @@ describe('a replica that is behind', () => {
     for (const of of ['epoch', 'number'] as const) assert.equal(one.head[of], other.head[of])
     for (let i = 0; i < COUNT; i += 97)
       assert.deepEqual(await one.state.file(record.scope, `p${i}`), await other.state.file(record.scope, `p${i}`))
-    for (let start = 0; start < one.head.number; ) {
+    for (let start = 0; start < one.head.number;) {
       const entries = await one.entries(start, one.head.number)
       assert.deepEqual(entries, await other.entries(start, other.head.number))
       start += entries.length

@@ -7,7 +7,6 @@ import type { Step } from '../../protocol/contract/records/changes.js'
 import type { Digest, RecordedFile } from '../../protocol/contract/records/files.js'
 import { nodeShape } from '../../protocol/rest/shapes/nodes.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import { publish } from '../contracts/metadata.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { MemoryFleet } from '../support/memory-fleet.js'
@@ -243,7 +242,7 @@ describe('pins', () => {
 it('heartbeats start no second run over the files, and a node that stops ends the first', async () => {
   const fleet = await MemoryFleet.open()
   for (const key of ['first', 'second']) await fleet.repository(key, 'generic')
-  const [isReading, page] = [withResolvers<void>(), withResolvers<never[]>()]
+  const [isReading, page] = [Promise.withResolvers<void>(), Promise.withResolvers<never[]>()]
   let reads = 0
   const files = () => {
     reads++
@@ -354,8 +353,8 @@ describe('what could not be fetched', () => {
       const { scope } = await fleet.repository('mirror', 'generic')
       const held = new Set<string>()
       let isUnreachable = true
-      const rests = withResolvers<() => void>()
-      const finished = withResolvers<void>()
+      const rests = Promise.withResolvers<() => void>()
+      const finished = Promise.withResolvers<void>()
       const prefetch = new Prefetch({
         metadata: ledger.state,
         blobs: Object.assign(Object.create(fleet.blobs), {

@@ -4,19 +4,18 @@ import { test } from 'node:test'
 import { SmallBlobs } from '../../node/cache/small-blobs.js'
 import type { FetchedPiece } from '../../node/mesh/fetching/piece-fetcher.js'
 import type { Digest, StoredBlob } from '../../protocol/contract/records/files.js'
-import { type Resolvers, withResolvers } from '../../protocol/runtime/with-resolvers.js'
 
 const AT_ONCE = 64
 const BYTES: FetchedPiece = { bytes: Buffer.from('x'), source: 'primary' }
 
 function rig() {
   const kept = new Set<Digest>()
-  const begun = new Map<string, Resolvers<FetchedPiece>>()
+  const begun = new Map<string, PromiseWithResolvers<FetchedPiece>>()
   const blobs = new SmallBlobs({ has: (digest) => kept.has(digest), keep: async ({ digest }) => void kept.add(digest) })
   const get = (name: number, of: 'client' | 'peer') =>
     blobs.get(stored(name), of, () => {
       assert.ok(!begun.has(`${name}`), 'fetched twice')
-      const fetched = withResolvers<FetchedPiece>()
+      const fetched = Promise.withResolvers<FetchedPiece>()
       begun.set(`${name}`, fetched)
       return fetched.promise
     })

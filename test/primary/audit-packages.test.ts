@@ -76,7 +76,7 @@ describe('the history of packages in the audit trail', () => {
     assert.deepEqual(await told(), newestFirst)
     assert.deepEqual(await told({ since }), newestFirst.slice(0, 2))
     const pages: string[] = []
-    for (let before: number | undefined; pages.length < 3; ) {
+    for (let before: number | undefined; pages.length < 3;) {
       const [row] = await audit.list({ limit: 1, before })
       pages.push(`${row?.who} ${row?.action} ${row?.subject}`)
       before = row?.id

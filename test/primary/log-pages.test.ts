@@ -48,7 +48,7 @@ describe('pages of a log with large entries', () => {
 
   async function pages(limit: number): Promise<string> {
     const found: number[][] = []
-    for (let isFull = true; isFull; ) {
+    for (let isFull = true; isFull;) {
       const page = await readLogPage(database.pool, found.at(-1)?.at(-1) ?? 0, limit)
       found.push(page.items.map(({ item }) => item.number))
       isFull = page.isFull

@@ -104,7 +104,7 @@ async function receiver(port: number): Promise<{ port: number; ids(): number[]; 
     port,
     ids: () => {
       const ids: number[] = []
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const space = bytes.indexOf(' ', at)
         const end = space + 1 + Number(bytes.toString('utf8', at, space))
         const [, , document = '{}'] = HEAD.exec(bytes.toString('utf8', space + 1, end)) ?? []

@@ -318,7 +318,7 @@ async function pagesOf<T>(
   read: (after: string | undefined) => Promise<{ items: T[]; next: string | null }>,
 ): Promise<T[]> {
   const all: T[] = []
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const { items, next } = await read(after)
     all.push(...items)
     if (next === null) return all

@@ -103,7 +103,8 @@ async function runTests(): Promise<FileReport[]> {
     ...process.env,
     NODE_ENV: 'test',
     ...postgres.environment,
-    ...(isWhole ? { ...keepLogs(), NODE_OPTIONS: withPreloads() } : {}),
+    ...(isWhole && keepLogs()),
+    ...(isWhole && isCounted && { NODE_OPTIONS: withCoverage() }),
   }
   const reports: FileReport[] = []
   const tenths = (): number => Math.floor((10 * reports.length) / files.length)
@@ -123,11 +124,9 @@ async function runTests(): Promise<FileReport[]> {
   return reports
 }
 
-/** Every Node process of a whole run loads these modules first. */
-function withPreloads(): string {
-  const names = ['./late-optimizing.js', ...(isCounted ? ['./coverage-preload.js'] : [])]
-  const imports = names.map((name) => `--import=${new URL(name, import.meta.url).href}`)
-  return [process.env.NODE_OPTIONS ?? '', ...imports].join(' ').trim()
+/** Every Node process of a run that counts its coverage loads this module first. */
+function withCoverage(): string {
+  return `${process.env.NODE_OPTIONS ?? ''} --import=${import.meta.resolve('./coverage-preload.js')}`.trim()
 }
 
 /** Prints what a reader has to act on: failures whole, skipped tests by their reasons, and the files that cost most. */

@@ -9,7 +9,7 @@ export function sourceText(seed: number, bytes: number): Buffer {
   const random = new Random(seed)
   const words = Array.from({ length: 3000 }, () => `${random.below(36 ** (2 + random.below(5))).toString(36)} `)
   const text = Buffer.alloc(bytes)
-  for (let at = 0; at < bytes; ) at += text.write(random.pick(words), at, 'latin1')
+  for (let at = 0; at < bytes;) at += text.write(random.pick(words), at, 'latin1')
   return text
 }
 

@@ -1,6 +1,5 @@
 /** A file at a scripted upstream that serves ranges as RFC 9110 says, and whose replies a test can break or hold up. */
 import { createHash } from 'node:crypto'
-import { withResolvers } from '../../protocol/runtime/with-resolvers.js'
 import type { Answer } from './upstream.js'
 
 export interface RangedFileOptions {
@@ -16,7 +15,7 @@ export interface RangedFileOptions {
 export function rangedFile(body: Uint8Array, options: RangedFileOptions = {}): { answer: Answer; open: () => void } {
   const etag = `"${createHash('sha256').update(body).digest('hex').slice(0, 16)}"`
   const { headers = { etag, 'accept-ranges': 'bytes' }, breaksAfter = body.length, gateAt = -1, ignores } = options
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   const answer: Answer = ({ headers: { range = '', 'if-range': ifRange } }, response) => {
     const isCurrent = !ifRange || ignores === 'if-range' || Object.values(headers).includes(String(ifRange))
     const [, first, last] = (isCurrent && ignores !== 'range' && /^bytes=(\d+)-(\d*)$/.exec(range)) || []

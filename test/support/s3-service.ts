@@ -29,14 +29,7 @@ export const s3Missing = OTHER === undefined ? missing(GATEWAY) : { skip: false 
  * `unsupported`: refused as Backblaze refuses headers that it does not know.
  */
 export type S3Fault =
-  | 'slow-down'
-  | 'skewed'
-  | 'reset-request'
-  | 'reset-answer'
-  | 'unanswered'
-  | 'missing'
-  | 'late-error'
-  | 'unsupported'
+  'slow-down' | 'skewed' | 'reset-request' | 'reset-answer' | 'unanswered' | 'missing' | 'late-error' | 'unsupported'
 
 const REFUSALS: { [F in S3Fault]?: [status: number, code: string] } = {
   'slow-down': [503, 'SlowDown'],

@@ -10,7 +10,7 @@ import { mkdir, mkdtemp, open, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { packageRoot } from '../../deploy/root.js'
-import { type Client, program, type Ran } from '../clients/client.js'
+import { built, type Client, type Ran } from '../clients/client.js'
 import type { NamespaceMachine } from '../clients/machine.js'
 
 export interface WindowsLaptop {
@@ -36,7 +36,7 @@ const DEADLINE_MS = 300_000
 const POLL_MS = 100
 
 /** For `missing(wine)`. */
-export const wine: Client = { name: 'Wine', command: existsSync(NODE) ? program('wine').command : undefined }
+export const wine: Client = { name: 'Wine', command: existsSync(NODE) ? built('wine').command : undefined }
 
 /** Wine 8 fails a connection on which keep-alive is set before it is open. */
 const PRELOAD = "require('node:net').Socket.prototype.setKeepAlive = function () { return this }"
@@ -89,7 +89,7 @@ export async function windowsLaptop(
       const name = join(disk, `run-${++runs}`)
       const order = { line, cwd: windowsPath(cwd), variables: { ...profile, ...variables }, input }
       await writeFile(`${name}.json`, JSON.stringify(order))
-      return launch([...(machine?.entering ?? []), 'wine'], disk, name, onOutput)
+      return launch([...(machine?.entering ?? []), ...(wine.command ?? [])], disk, name, onOutput)
     },
   }
 }

@@ -12,14 +12,7 @@ import { ignoreRefusal } from './refusal.js'
 import { clipped, isImage, marked, nameOf, type PackageVersion, type VersionPage, type VersionRow } from './version.js'
 
 export type PackageTab =
-  | 'overview'
-  | 'versions'
-  | 'history'
-  | 'contents'
-  | 'dependencies'
-  | 'files'
-  | 'compare'
-  | 'access'
+  'overview' | 'versions' | 'history' | 'contents' | 'dependencies' | 'files' | 'compare' | 'access'
 
 export interface OpenPackage {
   /** The version that was asked for, or else the one that people mean by default. */

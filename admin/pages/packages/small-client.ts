@@ -45,7 +45,7 @@ async function instructions(context: PageContext): Promise<Content> {
   const install = html`<p>Paste this line into sh, bash, zsh, PowerShell or cmd. It downloads version ${offer.version} from ${from}, and installs it only if its SHA-256 is <code>${offer.sha256.slice(0, 16)}…</code></p>${copyable(line, LABEL)}`
   const fromNode = html`<p class="notice">Copy the line from this page at the primary, or from your company's instructions, and put ${site} at its end. A line that comes from this node cannot protect you against this node.</p>
 <details><summary>The primary is away, and I trust this node</summary>${install}</details>`
-  return html`<p>The command <code>cairn</code> logs you in, points your package managers at the nearest node, and moves files. It needs Node 20.15 or later, with npm.</p>
+  return html`<p>The command <code>cairn</code> logs you in, points your package managers at the nearest node, and moves files. It needs Node 26 or 24, with npm.</p>
 <section><h2>Install</h2>${links.length > 1 && html`<nav class="orders places" aria-label="Download from">${links}</nav>`}${isPrimary ? install : fromNode}</section>
 <section><h2>Then</h2>${copyableLines(command`cairn connect --url ${site}`, 'cairn connect')}<p class="note">Later, <code>cairn update</code> follows an upgrade of the primary. <a href="${manualPath('first-steps/client')}">Proxies, certificates and missing rights</a></p></section>`
 }

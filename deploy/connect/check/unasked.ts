@@ -33,8 +33,6 @@ async function hasBypassedProxy(url: URL): Promise<boolean> {
 async function authoritiesOf(trust: ClientTrust, home: Home): Promise<string[]> {
   const file = trust.variable && variable(home, trust.variable)
   const named = file ? await readFile(file, 'latin1').catch(() => '') : ''
-  const usual = trust.hasSystemStore
-    ? await trustedAuthorities({ SystemRoot: variable(home, 'SystemRoot') }, home.platform)
-    : rootCertificates
+  const usual = trust.hasSystemStore ? await trustedAuthorities({}) : rootCertificates
   return [...usual, named].filter(Boolean)
 }

@@ -21,5 +21,5 @@ scripts:
   postinstall: after-install
   preremove: before-removal
 overrides:
-  deb: { depends: ['nodejs (>= 20.15)', 'libc6 (>= 2.27)', libstdc++6, passwd] }
-  rpm: { depends: ['nodejs >= 1:20.15', libstdc++, shadow-utils] }
+  deb: { depends: ['nodejs (>= 24.15)', 'libc6 (>= 2.28)', libstdc++6, passwd] }
+  rpm: { depends: ['nodejs >= 1:24.15', libstdc++, shadow-utils] }

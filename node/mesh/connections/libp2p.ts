@@ -12,7 +12,6 @@ import { yamux } from '@libp2p/yamux'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { rawPublicKey } from '../../../protocol/contract/trust/raw-key.js'
-import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { privateKeyOf } from '../key.js'
 import { corkWrites } from './corking.js'
 import { speaksOther } from './negotiation.js'
@@ -58,7 +57,6 @@ export function dialTargets(peer: string, addresses: readonly string[]): Multiad
 
 /** The returned node is not started. */
 export async function newMeshNode(options: MeshNodeOptions): Promise<MeshNode> {
-  provideWithResolvers()
   const { listen, announce, connections, denied } = options
   const streamOptions = { maxStreamWindowSize: STREAM_WINDOW_BYTES }
   const streams = { streamOptions, maxInboundStreams: STREAMS, maxOutboundStreams: STREAMS, enableKeepAlive: false }

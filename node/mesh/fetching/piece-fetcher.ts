@@ -131,7 +131,7 @@ export class PieceFetcher {
     let next = Math.floor(start / pieceBytes)
     try {
       signal?.throwIfAborted()
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         while (ahead.length < AHEAD && next * pieceBytes < end) ahead.push(this.#begun(next++, stop.signal))
         const fetched = await ahead.shift()
         if (!fetched) return

@@ -126,7 +126,7 @@ async function* cut(
   let filled = 0
   for await (const chunk of body) {
     progress()
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + piece.length - filled)
       piece.set(part, filled)
       filled += part.length

@@ -228,7 +228,7 @@ export class Transfer {
     this.#readers++
     const unwant = this.#want(demand)
     try {
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         demand.next = Math.floor(at / pieceBytes)
         await this.#until(demand.next, signal)
         const stop = Math.min(end, at + buffer.length, (demand.next + 1) * pieceBytes)

@@ -25,7 +25,6 @@ import { pause, type TimerClock } from '../../../protocol/runtime/clock.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { KeyCounts } from '../../../protocol/runtime/key-counts.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { bundle } from '../../../protocol/stores/blobs/bundle.js'
 import type { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import type { BandwidthLimits } from '../bandwidth-limits.js'
@@ -258,7 +257,7 @@ export class BlobServer {
     const group = this.#mesh.near(from.peer) ? stored.digest : `${stored.digest} ${from.peer}`
     const roster = this.#rosters.join(group, from.peer)
     transfer?.meet(from.peer)
-    const listening = withResolvers<void>()
+    const listening = Promise.withResolvers<void>()
     const whole = fetch ? transfer?.whole(listening.promise) : undefined
     try {
       yield* updates(from.peer, { roster, transfer, stored, fetch, clock: this.#clock, signal })

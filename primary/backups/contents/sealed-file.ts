@@ -66,7 +66,7 @@ export class FileSealer {
     for await (const chunk of contents) {
       done += chunk.length
       if (done > size) break
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         if (filled === FRAME_BYTES) {
           yield end()
           cipher = start(++number)
@@ -220,7 +220,7 @@ class ExactReader {
   }
 
   async *parts(bytes: number): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#chunk.length === 0 && !(await this.#next())) throw new Error('the file is too short')
       const part = this.#chunk.subarray(0, Math.min(left, PART_BYTES))
       this.#chunk = this.#chunk.subarray(part.length)

@@ -52,7 +52,7 @@ export async function* chunksOf(
   let descriptor: number | undefined
   try {
     descriptor = await disk.open(path, 'r')
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const filled = await disk.read(descriptor, buffer.subarray(0, Math.min(buffer.length, end - at)), at)
       if (filled === 0) return
       at += filled

@@ -89,7 +89,7 @@ async function copyRecords(
 
 /** Tabs separate columns, and those within a value are escaped. */
 function* linesWith(rows: Buffer, columns: Buffer): Generator<Uint8Array, void, undefined> {
-  for (let at = rows.indexOf(columns); at >= 0; ) {
+  for (let at = rows.indexOf(columns); at >= 0;) {
     const end = rows.indexOf(LINE_END, at) + 1
     yield rows.subarray(rows.lastIndexOf(LINE_END, at) + 1, end)
     at = rows.indexOf(columns, end)

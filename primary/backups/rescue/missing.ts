@@ -140,7 +140,7 @@ async function* alone(blobs: AsyncIterable<KeptBlob> | Iterable<KeptBlob>): Asyn
 
 /** The blobs that the visible files and listings of repositories refer to, in the order of their digests. */
 async function* recorded({ pool, metadata }: MissingOptions): AsyncGenerator<Places, void, undefined> {
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const { rows } = await pool.query<{ digest: Digest; scopes: string[]; paths: string[]; values: string[] }>({
       text: `select digest, array_agg(scope order by scope, name) as scopes, array_agg(name order by scope, name) as paths,
               array_agg(value order by scope, name) as values

@@ -206,7 +206,7 @@ async function scopesIn(client: Client): Promise<string[]> {
 /** In the order of their keys. */
 async function* rowsOf(client: Client, scope: string): AsyncGenerator<BaselineRow[]> {
   for (const table of TABLE_NAMES)
-    for (let [name, sub, more] = ['', '', true]; more; ) {
+    for (let [name, sub, more] = ['', '', true]; more;) {
       const { rows } = await client.query<{ name: string; sub: string; value: string }>({
         name: 'row_snapshot',
         text: `select name, sub, value from record where kind = $1 and scope = $2 and until is null

@@ -35,7 +35,7 @@ export function rangeLog(pool: Pick<pg.Pool, 'query'>, signer: Signing): RangeLo
     },
     length: () => signer.latest.checkpoint.number,
     async *items(start, end) {
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         const { items, isFull } = await readLogPage(pool, at, Math.min(PAGE, end - at))
         yield* items
         at = isFull ? at + items.length : end

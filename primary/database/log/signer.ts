@@ -166,7 +166,7 @@ export class Signer {
   /** Signs everything that was committed. */
   async #sign(): Promise<void> {
     await this.#correctTime().catch(this.#onError)
-    for (let isMore = true; isMore; ) {
+    for (let isMore = true; isMore;) {
       const items = await this.#next()
       const end = await this.#signNext(items)
       isMore = items.length >= READ_PAGE

@@ -18,7 +18,7 @@ export interface Finished {
 const MAX_OUTPUT = 64 * 1024
 
 export function run(command: Command, deadlineMs: number): Promise<Finished> {
-  const { promise, resolve } = deferred<Finished>()
+  const { promise, resolve } = Promise.withResolvers<Finished>()
   let output = ''
   const keep = (text: string): void => {
     output = (output + text).slice(-MAX_OUTPUT)
@@ -55,13 +55,4 @@ export function userOptions(command: Command): { uid?: number; gid?: number } {
 export function neutralEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !/^(PG|LC_|LANG|CAIRN_|NODE_OPTIONS)/.test(name))
   return { ...Object.fromEntries(kept), LC_ALL: 'C' }
-}
-
-/** Promise.withResolvers, which Node 20 lacks. */
-function deferred<T>(): { promise: Promise<T>; resolve: (value: T) => void } {
-  let resolve: (value: T) => void = () => undefined
-  const promise = new Promise<T>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
 }

@@ -76,7 +76,7 @@ export class BuildReader {
     if (filter.ids?.length === 0 || filter.inputs?.length === 0) return []
     const limit = Math.max(filter.limit, SMALLEST_BATCH)
     const found: SeenBuild[] = []
-    for (let { after } = filter; found.length < filter.limit; ) {
+    for (let { after } = filter; found.length < filter.limit;) {
       const batch = await this.#candidates({ ...filter, after, limit })
       const outputs = new Map(batch.map(({ id }): [string, StoredOutput[]] => [id, []]))
       for (const output of await this.#outputs('build = any($1)', [...outputs.keys()]))

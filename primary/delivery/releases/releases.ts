@@ -96,7 +96,7 @@ export class Releases {
   /** The releases that the principal sees, the newest first. `before`: a place in the log. */
   async *all(principal: Principal, before = Number.MAX_SAFE_INTEGER): AsyncGenerator<Release> {
     const { history, rights } = this.context
-    for (let last = before; ; ) {
+    for (let last = before; ;) {
       const entries = await history.created(last, PAGE)
       for (const entry of entries) {
         const release = await history.release(entry.release)

@@ -32,7 +32,7 @@ export async function* changedPackages(
   scope: string,
   since: number,
 ): AsyncGenerator<Tables['package'], void, undefined> {
-  for (let after = '', isEnd = false; !isEnd; ) {
+  for (let after = '', isEnd = false; !isEnd;) {
     const { rows } = await pool.query<{ name: string; value: string }>(
       `select name, value from record where kind = 'package' and scope = $1 and name > $2 and until is null and since > $3
        order by name limit $4`,

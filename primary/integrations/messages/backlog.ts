@@ -79,7 +79,7 @@ export class MessageBacklog {
 
   /** The waiting events that any of the subscriptions asked for, the oldest first. */
   async *eventsFor({ told, newest }: WaitingRecipient, ids: readonly string[]): AsyncIterable<WantedEvent> {
-    for (let after: string | undefined = told; after !== undefined; ) {
+    for (let after: string | undefined = told; after !== undefined;) {
       const { rows }: { rows: { id: string; subscriptions: string[]; event: string }[] } = await this.#db.query(
         `select id, subscriptions, event from message_event where id > $1 and id <= $2 and subscriptions && $3
          order by id limit ${PAGE}`,

@@ -27,9 +27,7 @@ export type Chat = (typeof CHATS)[number]
 
 /** `me` is the owner's e-mail address. `digest` tells channels apart without their secret addresses. */
 export type MessageTarget =
-  | { kind: 'me' }
-  | { kind: 'group'; group: string }
-  | { kind: Chat; host: string; digest: string }
+  { kind: 'me' } | { kind: 'group'; group: string } | { kind: Chat; host: string; digest: string }
 
 export interface SubscriptionSettings {
   /** The time of creation distinguishes the user from a later one of the same name. */

@@ -31,7 +31,7 @@ export async function parentConflict(
   const parent = await read(version)
   let base = parent
   // Imported records may name each other as parents.
-  for (const passed = new Set<string>(); base && withholds(base.review) && !passed.has(base.version); ) {
+  for (const passed = new Set<string>(); base && withholds(base.review) && !passed.has(base.version);) {
     passed.add(base.version)
     base = await read(composition?.linksOf(base).parent)
   }

@@ -45,7 +45,7 @@ async function* blobsOfReviews(
   database: Queryable,
   scopes?: readonly string[],
 ): AsyncGenerator<KeptBlob, void, undefined> {
-  for (let after = ['', '', '']; ; ) {
+  for (let after = ['', '', '']; ;) {
     const { rows } = await database.query<Record<'scope' | 'name' | 'sub' | 'value', string>>(
       // The conditions repeat those of the index `record_review`, so that the query uses it.
       `select scope, name, sub, value from record

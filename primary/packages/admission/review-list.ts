@@ -38,7 +38,7 @@ export async function* allUnderReview(
   pool: Pick<pg.Pool, 'query'>,
   which: ReviewQuery,
 ): AsyncGenerator<ReviewedVersion> {
-  for (let after: VersionKey | undefined; ; ) {
+  for (let after: VersionKey | undefined; ;) {
     const page = await listUnderReview(pool, which, { after, limit: PAGE })
     yield* page
     if (page.length < PAGE) return

@@ -51,7 +51,7 @@ function isListed({ repository, format: { upstream } }: AdmissionContext): boole
 
 /** Versions in listings have no records of their own, but their files have. A version whose paths are far apart may come in parts. */
 async function* fetchedVersions({ repository, metadata, recorded }: AdmissionContext): AsyncGenerator<Manifest> {
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const files = await metadata.files(repository.scope, { limit: PAGE, ...(after === undefined ? {} : { after }) })
     const versions = new Map<string, Manifest & { files: RecordedFile[] }>()
     for (const file of files) {

@@ -35,7 +35,7 @@ export class BlockChanges {
   /** The oldest first. */
   async of({ key, scope }: RepositoryRecord): Promise<readonly BlockChange[]> {
     let read = this.#read.get(scope) ?? { number: 0, blocks: [], changes: [] }
-    for (let isCut = true; isCut; ) {
+    for (let isCut = true; isCut;) {
       const { rows } = await this.#pool.query<{ since: string; value: string }>(
         `(select since, value from record where kind = 'repository' and scope = $1 and name = $2 and sub = '' and until is null and since > $3)
          union all

@@ -116,7 +116,7 @@ function padded(number: Buffer, bytes: number): Buffer {
 }
 
 function* subpacketsIn(bytes: Buffer): Generator<{ type: number; value: Buffer }, void, undefined> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [size, length] = lengthAt(bytes, at)
     // The highest bit says that readers must understand the subpacket.
     yield { type: (bytes[at + size] ?? 0) & 0x7f, value: bytes.subarray(at + size + 1, at + size + length) }

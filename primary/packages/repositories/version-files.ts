@@ -156,7 +156,7 @@ async function filesIn(
   { prefix, includes }: VersionFolder,
 ): Promise<FileRecord[]> {
   const found: FileRecord[] = []
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page: FileRecord[] = await metadata.files(scope, { prefix, limit: PAGE, ...(after !== '' && { after }) })
     found.push(...page.filter(({ path }) => includes(path)))
     after = page[PAGE - 1]?.path

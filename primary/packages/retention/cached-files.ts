@@ -59,7 +59,7 @@ export class CachedFiles {
     if (!format || policies.every(({ rules }) => rules.length === 0)) return
     const retention = new Retention(policies, format.grammar)
     const isAllUsed = (await uses.silentNodes(record)).length > 0
-    for (let from = after; ; ) {
+    for (let from = after; ;) {
       const files = await metadata.files(record.scope, { limit: PAGE, ...(from === '' ? {} : { after: from }) })
       const kept = files.filter(({ package: name, path }) => !isIndexSet(name) && !isMutable(record, format, path))
       const paths = kept.map(({ path }) => path)

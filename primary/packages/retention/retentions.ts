@@ -148,7 +148,7 @@ export class Retentions {
     if (!search) return
     for await (const first of search.all()) {
       if (pace.isDue) await pace.pause()
-      for (let found = first; found.victims.length > 0; ) {
+      for (let found = first; found.victims.length > 0;) {
         job.signal.throwIfAborted()
         const some = upTo(MAX_STEPS, found.victims)
         const number = await this.#commit(record, { ...found, victims: some }, job)
@@ -228,7 +228,7 @@ export class Retentions {
     const repository = this.#parts.open(record)
     const total = { restored: 0, failed: 0 }
     let firstRefusal: string | undefined
-    for (let after = job.position?.after as string | undefined; ; ) {
+    for (let after = job.position?.after as string | undefined; ;) {
       const page = await this.#removals.list(record.scope, { ...input, after, limit: RESTORE_PAGE })
       for (const { id, package: name, label, path } of page) {
         job.signal.throwIfAborted()

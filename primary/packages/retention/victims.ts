@@ -128,7 +128,7 @@ export class Victims {
    * judged together, and so share their queries.
    */
   async *all(after?: string, atOnce = 1): AsyncGenerator<PackageVictims> {
-    for (let last = after; ; ) {
+    for (let last = after; ;) {
       const packages = await this.#repository.packages({ limit: PAGE, ...(last === undefined ? {} : { after: last }) })
       for (const group of groupsOf(packages, atOnce)) yield* await Promise.all(group.map(({ name }) => this.of(name)))
       last = packages.at(-1)?.name

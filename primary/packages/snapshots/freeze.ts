@@ -54,7 +54,7 @@ function frozenValue(table: Table, value: string, { type }: RepositoryRecord): s
 
 async function* batchesOf(client: Client, text: string, scope: string): AsyncGenerator<RowText[], void, undefined> {
   await client.query(`declare frozen no scroll cursor for ${text}`, [scope])
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const { rows } = await client.query<RowText>({ text: `fetch ${BATCH} from frozen`, ...LONG_QUERY })
     isLast = rows.length < BATCH
     yield rows

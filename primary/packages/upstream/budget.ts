@@ -7,7 +7,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { abortable } from '../../../protocol/runtime/abortable.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { HostLoad } from './health.js'
 import { type TurnRequest, Turns } from './turns.js'
 
@@ -210,7 +209,7 @@ export class HostBudget {
   }
 
   async #probed(signal: AbortSignal | undefined): Promise<void> {
-    const { promise, resolve } = withResolvers<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     const timer = setTimeout(resolve, this.#options.patienceMs)
     this.#watching.add(resolve)
     try {

@@ -70,7 +70,7 @@ export class EntryPiles {
 }
 
 export function* entriesOfPile(pile: Buffer): Generator<Buffer, void, undefined> {
-  for (let at = 0; at < pile.length; ) {
+  for (let at = 0; at < pile.length;) {
     const start = at + PREFIX
     at = start + pile.readUInt32LE(at)
     yield pile.subarray(start, at)

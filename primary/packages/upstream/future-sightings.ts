@@ -68,7 +68,7 @@ export class FutureSightings {
     const scopes = metadata
       .repositories()
       .flatMap(({ type, snapshot, scope }) => (type === 'remote' && !snapshot ? scope : []))
-    for (let after = ['', '', '']; ; ) {
+    for (let after = ['', '', '']; ;) {
       const { rows } = await pool.query<FutureRecord>({
         text: `select kind, record.scope, name, coalesce(value::json ->> 'package', name) as owner from log join record on since = number
                where at > $1 and record.scope = any($2) and kind in ('listing', 'file') and until is null

@@ -153,7 +153,7 @@ export class ReplacedFiles {
   }
 
   async *#held(scope: string, prefix: string): AsyncGenerator<FileRecord, void, undefined> {
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       const files = await this.#parts.metadata.files(scope, {
         prefix,
         limit: PAGE,

@@ -167,7 +167,7 @@ class DocumentPages {
   }
 
   async *following(): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let next = nextPageOf(this.#document.first); next; ) {
+    for (let next = nextPageOf(this.#document.first); next;) {
       const reply = await this.#get(next)
       yield await this.#take(reply)
       next = nextPageOf(reply)
@@ -175,7 +175,7 @@ class DocumentPages {
   }
 
   async *from(first: URL): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let query: string | undefined = first.search; query !== undefined; ) {
+    for (let query: string | undefined = first.search; query !== undefined;) {
       const reply = await this.#get(new URL(query, first))
       yield await this.#take(reply)
       query = nextLinkIn(reply.headers)?.replace(/^[^?]*/, '')

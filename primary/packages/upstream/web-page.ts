@@ -31,7 +31,7 @@ export function isLabelledAsPage(headers: ReadonlyMap<string, string>): boolean 
 export function beginsAsPage(bytes: Buffer): boolean {
   const text = bytes.toString('utf8', 0, PAGE_HEAD_BYTES)
   let at = 0
-  for (PROLOGUE.lastIndex = 0; PROLOGUE.test(text); ) at = PROLOGUE.lastIndex
+  for (PROLOGUE.lastIndex = 0; PROLOGUE.test(text);) at = PROLOGUE.lastIndex
   return FIRST_TAG.test(text.slice(at))
 }
 

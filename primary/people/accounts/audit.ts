@@ -144,7 +144,7 @@ export class Audit {
   /** All matching rows in pages, oldest first. */
   async *find(filter: AuditFilter): AsyncGenerator<AuditRow[], void, undefined> {
     await this.#completed()
-    for (let past: number | undefined; ; ) {
+    for (let past: number | undefined; ;) {
       const rows = await this.#select(filter, { past, limit: EXPORT_PAGE, order: 'asc' })
       const last = rows.at(-1)
       if (!last) return

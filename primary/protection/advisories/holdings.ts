@@ -115,7 +115,7 @@ export class Holdings {
   }
 
   async *#cached(): AsyncIterable<StoredSubject | undefined> {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const files: FileRecord[] = await this.#parts.metadata.files(this.#record.scope, { after, limit: PAGE })
       for (const file of files) yield await this.#ofFile(file)
       after = files[PAGE - 1]?.path

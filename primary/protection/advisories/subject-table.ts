@@ -43,7 +43,7 @@ export class SubjectTable {
   }
 
   async *pages({ scopes, packages, isAffected }: SubjectFilter): AsyncIterable<StoredSubject[]> {
-    for (let after = ['', '', '']; ; ) {
+    for (let after = ['', '', '']; ;) {
       const { rows } = await this.#pool.query<Row>(
         `select scope, package, version, subject, findings from advisory_subject
          where (scope, package, version) > ($1, $2, $3) and scope = any($4) ${isAffected ? 'and findings is not null' : ''}

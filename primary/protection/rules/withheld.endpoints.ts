@@ -69,7 +69,7 @@ async function search(
   // Only recorded packages are listed. An upstream is asked for nothing but dates that a refusal depends on.
   const all = catalogue.recorded(record)
   if (query.package !== undefined) return { items: await refusedIn(query.package), next: null }
-  for (let from = query.after; ; ) {
+  for (let from = query.after; ;) {
     const packages = await all.packages({
       limit: PAGE,
       withListed: true,

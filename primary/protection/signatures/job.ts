@@ -81,7 +81,7 @@ async function* versionsOf(context: AdmissionContext, pool: VerifyJobParts['pool
   const { scope, signatures, type } = context.repository
   if (signatures) yield* storedManifests(context)
   if (signatures && (type === 'local' || context.format.upstream?.lookup)) return
-  for (let after: VersionKey | undefined; ; ) {
+  for (let after: VersionKey | undefined; ;) {
     const held = await listUnderReview(pool, { scope, state: 'held' }, { after, limit: PAGE })
     yield* held
     if (held.length < PAGE) return

@@ -10,7 +10,7 @@ import { isObject } from '../../../formats/text/json.js'
 import { buildIn } from '../../../formats/text/signer.js'
 import type { SigstoreSignature } from '../../../protocol/format/signatures.js'
 import { Budget } from '../../../protocol/runtime/reading/budget.js'
-import { withHashedEnvelope, withLogsOfItsTime } from './log-entries.js'
+import { withLogsOfItsTime } from './log-entries.js'
 import { fitsPattern, plainSource } from './pattern.js'
 import { type KeylessSigner, type KeySigner, nameOfKey } from './signers.js'
 import { readClaim, readStatement, type SignedStatement } from './statement.js'
@@ -123,7 +123,7 @@ function parse({ bundle: given, claim }: SigstoreSignature): { bundle: Bundle; e
   limitProofs(given)
   try {
     const bundle = bundleFromJSON(given)
-    return { bundle, entity: withHashedEnvelope(toSignedEntity(bundle, claim), bundle) }
+    return { bundle, entity: toSignedEntity(bundle, claim) }
   } catch {
     throw unverified('The Sigstore bundle is malformed')
   }

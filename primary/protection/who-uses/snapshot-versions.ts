@@ -145,7 +145,7 @@ class SnapshotSearch {
   }
 
   async *#files(snapshot: RepositoryRecord, prefix: string): AsyncGenerator<FileRecord[], void, undefined> {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page: FileRecord[] = await this.#parts.metadata.files(snapshot.scope, {
         prefix,
         limit: PAGE,

@@ -10,7 +10,7 @@ export async function* recordedBlobs(
   pool: Pick<pg.Pool, 'query'>,
   after: string,
 ): AsyncGenerator<PlacedBlob, void, undefined> {
-  for (let last = after; ; ) {
+  for (let last = after; ;) {
     // The page is chosen by the index alone. With the condition on the value beside it, Postgres sorts all later files for each page.
     const { rows } = await pool.query<{ digest: Digest; scope: string; value: string | null }>({
       name: 'recorded_blobs',

@@ -81,7 +81,7 @@ export class BlobTable {
 
   /** In the order of digests. */
   async *list(): AsyncGenerator<ListedBlob, void, undefined> {
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const { rows } = await this.#pool.query<{ digest: Digest; size: string; written_ms: string }>({
         name: 'bucket_blob_list',
         text: `select digest, size, written_ms from bucket_blob where bucket = $1 and digest > $2

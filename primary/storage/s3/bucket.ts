@@ -54,8 +54,6 @@ export class S3Bucket {
 
   /** Loads the AWS SDK, which takes a moment the first time. Throws `unavailable` if it is not installed. */
   static load(): Promise<S3Sdk> {
-    // The package is pinned to a release that supports all versions of Node that Cairn does. The SDK's note would stand among the log lines.
-    process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true'
     return import('@aws-sdk/client-s3').catch((cause: unknown) => {
       const sentence = 'A bucket needs the package @aws-sdk/client-s3, which is not installed'
       throw new RegistryError('unavailable', sentence, { cause, code: 'sdk_missing' })

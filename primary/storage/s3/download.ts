@@ -49,7 +49,7 @@ export class Download {
     this.#readers++
     clearTimeout(this.#timer)
     try {
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         signal?.throwIfAborted()
         const window = Math.floor(at / WINDOW_BYTES)
         for (let next = window + 1; next <= window + AHEAD && next * WINDOW_BYTES < end; next++)

@@ -39,7 +39,7 @@ export class ObjectWriter {
 
   /** The chunk may be reused when this returns. */
   async push(chunk: Uint8Array): Promise<void> {
-    for (let rest = chunk; rest.length > 0; ) {
+    for (let rest = chunk; rest.length > 0;) {
       if (this.#part.size === PART_BYTES) await this.#next()
       rest = await this.#part.push(rest)
     }

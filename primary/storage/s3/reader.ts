@@ -141,7 +141,7 @@ export class BlobReader {
     const leaf = () => memory.subarray(0, Math.min(LEAF_BYTES, left))
     try {
       for await (const chunk of chunks)
-        for (let rest = chunk; rest.length > 0; ) {
+        for (let rest = chunk; rest.length > 0;) {
           const part = rest.subarray(0, leaf().length - filled)
           memory.set(part, filled)
           filled += part.length

@@ -208,7 +208,7 @@ export class S3Requests {
     signal?: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     let attempt = 1
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       signal?.throwIfAborted()
       const late = new AbortController()
       const inTime = <T>(step: Promise<T>): Promise<T> => {

@@ -155,7 +155,7 @@ export class StoredUsage {
     const scopes = metadata.repositories().map(({ scope }) => scope)
     const changesIn = (transaction: pg.PoolClient) =>
       new FileChanges(transaction, packageOf, new Date(nowMs()).toISOString().slice(0, 10))
-    for (let isMore = true; isMore && this.#follower.isOpen; )
+    for (let isMore = true; isMore && this.#follower.isOpen;)
       isMore = await inTransaction(pool, (transaction) => changesIn(transaction).forgetOthers(scopes, PAGE))
     while (progress.number < head.number) {
       const after = progress.number

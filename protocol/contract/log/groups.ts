@@ -24,7 +24,7 @@ const RUN_BYTES = 1024 * 1024
 /** Divides items into runs of up to `most`. A run that would end within a group goes on to the end of the group. */
 export function* wholeRuns(items: readonly LogItem[], most: number): Generator<{ start: number; end: number }> {
   const first = items[0]?.number ?? 0
-  for (let start = 0; start < items.length; ) {
+  for (let start = 0; start < items.length;) {
     let length = 0
     for (let bytes = 0; length < most && bytes < RUN_BYTES; length++) {
       const item = items[start + length]

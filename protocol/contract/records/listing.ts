@@ -102,7 +102,7 @@ export class Listing implements ReadableListing {
     this.#name = name
     this.#head = JSON.parse(text.slice(0, end)) as Omit<PackageListing, 'versions'>
     this.tags = this.#head.tags
-    for (let at = end + 1; at < text.length; ) at = this.#add(text, at)
+    for (let at = end + 1; at < text.length;) at = this.#add(text, at)
   }
 
   /** Like the constructor, but lets other requests pass. */

@@ -94,7 +94,7 @@ function hashOf(block: Uint8Array): Buffer {
 async function* blocksOf(chunks: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
   let [block, filled] = [Buffer.allocUnsafe(size), 0]
   for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const fitting = chunk.subarray(at, at + size - filled)
       block.set(fitting, filled)
       at += fitting.length

@@ -92,7 +92,7 @@ export class PeerFrames {
   }
 
   *push(chunk: Uint8Array): Iterable<PeerFrame> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const { room } = this
       const some = chunk.subarray(at, at + room.length)
       room.set(some)

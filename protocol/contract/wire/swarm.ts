@@ -152,7 +152,7 @@ export async function* decodeBundle(parts: AsyncIterable<Uint8Array>): AsyncGene
   const header = Buffer.alloc(BUNDLED_HEADER_BYTES)
   let [into, filled]: [Buffer, number] = [header, 0]
   for await (const part of parts) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       const some = part.subarray(at, at + into.length - filled)
       into.set(some, filled)
       filled += some.length

@@ -85,7 +85,7 @@ export abstract class NodeOutlet implements Outlet {
   }
 
   async write(chunk: Uint8Array, taken: (bytes: number) => void): Promise<void> {
-    for (let at = 0; at < chunk.byteLength && this.#alive; ) {
+    for (let at = 0; at < chunk.byteLength && this.#alive;) {
       const slice = chunk.subarray(at, at + this.#slice)
       const begunAt = performance.now()
       await new Promise<void>((resolve) => {

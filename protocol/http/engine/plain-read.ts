@@ -22,7 +22,7 @@ export function plainRead(bytes: Buffer, maxHeaderBytes: number): RequestHead | 
   const targetEnd = text.indexOf(' ', method.length + 1)
   const target = copy(method.length + 1, targetEnd)
   const fields = new HeaderFields()
-  for (let at = text.indexOf('\n', targetEnd) + 1; at < text.length - 2; ) {
+  for (let at = text.indexOf('\n', targetEnd) + 1; at < text.length - 2;) {
     const colon = text.indexOf(':', at)
     const end = text.indexOf('\r', colon)
     const name = text.slice(at, colon).toLowerCase()

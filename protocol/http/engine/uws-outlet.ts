@@ -105,7 +105,7 @@ export class UwsOutlet implements Outlet {
   }
 
   async write(chunk: Uint8Array, taken: (bytes: number) => void): Promise<void> {
-    for (let at = 0; at < chunk.byteLength && this.#alive; ) {
+    for (let at = 0; at < chunk.byteLength && this.#alive;) {
       const rest = at === 0 ? chunk : chunk.subarray(at)
       const [sent, full] = this.#size === undefined ? this.#writeSlice(rest) : this.#writeSized(rest, this.#size)
       at += sent

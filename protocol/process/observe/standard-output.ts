@@ -13,7 +13,7 @@ export const standardOutput = {
   write(line: string): void {
     const bytes = Buffer.from(line)
     let pauses = 0
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       try {
         at += writeSync(STANDARD_OUTPUT, bytes, at)
       } catch (error) {

@@ -75,7 +75,7 @@ function pathsOf(build: string): string[] {
 function isMostlyIn(build: string, paths: ReadonlySet<string>): boolean {
   const allowedStrangers = (paths.size * (1 - SAME_SHARE)) / SAME_SHARE
   let [shared, strangers] = [0, 0]
-  for (let at = 1; at < build.length && strangers <= allowedStrangers; ) {
+  for (let at = 1; at < build.length && strangers <= allowedStrangers;) {
     const end = build.indexOf('\n', at)
     if (paths.has(build.slice(at, end))) shared++
     else strangers++

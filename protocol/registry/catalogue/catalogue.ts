@@ -287,7 +287,7 @@ export class Catalogue {
     const known = namesIn(this.texts.blocks(scope))
     let next = await known.next()
     let after: string | undefined
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const startedMs = performance.now()
       const page = await metadata.packages(scope, {
         limit: PAGE,

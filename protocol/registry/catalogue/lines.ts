@@ -86,7 +86,7 @@ export class SortedLines {
   /** Replaces the lines of these packages. undefined: the package has gone. */
   async replace(scope: string, lines: ReadonlyMap<string, string | undefined>): Promise<void> {
     const names = [...lines.keys()].filter((name) => !/[\0\t\n]/.test(name)).sort(byBytes)
-    for (let i = 0; i < names.length; ) {
+    for (let i = 0; i < names.length;) {
       const name = names[i] ?? ''
       const key = (await this.#blockOf(scope, name)) ?? this.#key(scope, '')
       const next = await this.#store.first({ from: `${key}\0`, to: this.#end(scope) })
@@ -102,7 +102,7 @@ export class SortedLines {
   /** The scopes that have lines. */
   async *scopes(): AsyncGenerator<string, void, undefined> {
     const [from, to] = [`${this.#table}\0`, `${this.#table}\x01`]
-    for (let key = await this.#store.first({ from, to }); key !== undefined; ) {
+    for (let key = await this.#store.first({ from, to }); key !== undefined;) {
       const [, scope = ''] = key.split('\0')
       yield scope
       key = await this.#store.first({ from: this.#end(scope), to })

@@ -41,7 +41,7 @@ export async function findEntries(
   const isEmpty = texts.length === 0 && !dependents && !accepts
   for await (const block of lines.texts.blocks(scope)) {
     const lower = isEmpty ? block : fold(block)
-    for (let at = rarest === '' ? 0 : lower.indexOf(rarest); at >= 0 && at < block.length; ) {
+    for (let at = rarest === '' ? 0 : lower.indexOf(rarest); at >= 0 && at < block.length;) {
       const start = block.lastIndexOf('\n', at - 1) + 1
       const end = block.indexOf('\n', at)
       at = rarest === '' ? end + 1 : lower.indexOf(rarest, end)
@@ -122,7 +122,7 @@ export async function findDependents(
 ): Promise<void> {
   const mark = `\t${name}\t`
   for await (const block of needs.blocks(scope)) {
-    for (let at = block.indexOf(mark); at >= 0; ) {
+    for (let at = block.indexOf(mark); at >= 0;) {
       const [start, end] = [block.lastIndexOf('\n', at) + 1, block.indexOf('\n', at)]
       const line = block.slice(start, end)
       const [by = '', version = ''] = line.split('\t', 2)

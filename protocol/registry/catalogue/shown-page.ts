@@ -29,7 +29,7 @@ export async function shownPage<C, T>(
   for (let most = limit + SPARE; isCut && found.length <= limit; most *= GROWTH) {
     const candidates = await find(last, most)
     const values = candidates.values()
-    for (let at = 0; at < values.length && found.length <= limit; ) {
+    for (let at = 0; at < values.length && found.length <= limit;) {
       const some = values.slice(at, at + limit + 1 - found.length)
       at += some.length
       const read = await Promise.all(some.map(async (candidate) => ({ shown: await show(candidate), candidate })))

@@ -23,7 +23,7 @@ export interface SurplusRule {
 export async function removeSurplus(repository: Repository, by: Principal, rule: SurplusRule): Promise<void> {
   const { target } = repository
   if (!target) return
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const packages = await repository.packages({ limit: PAGE, ...(after === undefined ? {} : { after }) })
     for (const { name } of packages) {
       const decisive = rule.decidedBy?.(name) ?? name

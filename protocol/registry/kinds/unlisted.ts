@@ -17,7 +17,7 @@ export async function unlistedFiles(
   listing: ReadableListing,
 ): Promise<FileRecord[]> {
   const unlisted: FileRecord[] = []
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await metadata.files(scope, { prefix: `${name}/`, limit: PAGE, ...(after && { after }) })
     unlisted.push(...page.filter((file) => file.package === name && !listing.owner(file.path)))
     if (page.length < PAGE) return unlisted

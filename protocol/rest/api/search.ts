@@ -191,7 +191,7 @@ async function* indexed(
   findFiles: FindFiles,
   first: RecordsQuestion,
 ): AsyncGenerator<SearchHit[]> {
-  for (let question = first; ; ) {
+  for (let question = first; ;) {
     const { repositories, limit: asked } = question
     const places = await findFiles(question)
     if (!places) {

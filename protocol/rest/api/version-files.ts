@@ -66,7 +66,7 @@ export async function filesOf(
 
 async function pathsIn(repository: Repository, prefix: string): Promise<Set<string>> {
   const paths = new Set<string>()
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page: FileRecord[] = await repository.files({ prefix, limit: PAGE, ...(after !== '' && { after }) })
     for (const { path } of page) paths.add(path)
     after = page[PAGE - 1]?.path

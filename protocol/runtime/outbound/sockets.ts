@@ -35,7 +35,7 @@ export async function openTls(url: URL, proxy: OutboundProxy | undefined, signal
     return await attempt()
   } catch (error) {
     if (!isUnknownAuthority(error)) throw error
-    systemContext ??= trustedAuthorities(process.env, process.platform).then((ca) => createSecureContext({ ca }))
+    systemContext ??= trustedAuthorities(process.env).then((ca) => createSecureContext({ ca }))
     return attempt(await systemContext)
   }
 }

@@ -13,7 +13,7 @@ const HEX_DIGITS = Int8Array.from({ length: 256 }, (_, code) =>
 export async function decodeForm(bytes: Buffer, isText: boolean): Promise<URLSearchParams> {
   const budget = new Budget('The form', { fields: MOST_FIELDS })
   const form = new URLSearchParams()
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     budget.spend('fields')
     const found = bytes.indexOf(AMPERSAND, start)
     const field = bytes.subarray(start, found < 0 ? undefined : found)
@@ -28,7 +28,7 @@ export async function decodeForm(bytes: Buffer, isText: boolean): Promise<URLSea
 async function decoded(bytes: Buffer, isText: boolean): Promise<string> {
   const digitAt = (at: number): number => HEX_DIGITS[bytes[at] ?? 0] ?? -1
   let length = 0
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (pace.isDue) await pace.rest()
     for (const end = Math.min(bytes.length, at + SLICE_BYTES); at < end; at++) {
       let byte = bytes[at] ?? 0

@@ -62,7 +62,7 @@ async function firstDifference(
   let offset = 0
   try {
     for (let next = await body.next(); !next.done; next = await body.next())
-      for (let chunk = next.value; chunk.length > 0; ) {
+      for (let chunk = next.value; chunk.length > 0;) {
         if (part.length === 0) {
           const more = await stored.next()
           if (more.done) return { offset, chunk }

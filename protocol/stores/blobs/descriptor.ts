@@ -56,7 +56,7 @@ export function statOf(descriptor: number): Stats {
 
 /** Fills `into`, beginning at `position` in the file. Reads fewer bytes only at the end of the file. */
 export async function readFully(descriptor: number, into: Uint8Array, position: number): Promise<number> {
-  for (let done = 0; ; ) {
+  for (let done = 0; ;) {
     const { bytesRead } = await readAsync(descriptor, into, done, into.length - done, position + done).catch(rethrow)
     done += bytesRead
     if (bytesRead === 0 || done === into.length) return done
@@ -82,7 +82,7 @@ export function readNow(
 }
 
 export async function writeFully(descriptor: number, bytes: Uint8Array, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await writeAsync(descriptor, bytes, done, bytes.length - done, position + done).catch(
       rethrow,
     )

@@ -62,7 +62,7 @@ export class Hasher {
   update(chunk: Uint8Array): void {
     this.#digest?.update(chunk)
     for (const [, hash] of this.#asked) hash.update(chunk)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const room = LEAF_BYTES - (this.#size % LEAF_BYTES)
       const part = room >= chunk.length - at && at === 0 ? chunk : chunk.subarray(at, at + room)
       this.#updateLeaf(part, room)

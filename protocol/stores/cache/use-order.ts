@@ -46,7 +46,7 @@ export class BlobUseOrder {
 }
 
 function* linesOf(digests: Buffer): Generator<string, void, undefined> {
-  for (let at = 0; at < digests.length; ) {
+  for (let at = 0; at < digests.length;) {
     let text = ''
     for (let line = 0; line < LINES_AT_ONCE && at < digests.length; line++, at += DIGEST_BYTES)
       text += `${digests.toString('hex', at, at + DIGEST_BYTES)}\n`

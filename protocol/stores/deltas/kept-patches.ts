@@ -64,7 +64,7 @@ export class KeptPatches {
     if (patch.state === 'complete') this.#keepFor(patch, UNUSED_MS)
     let file: FileHandle | undefined
     try {
-      for (let at = 0; at < patch.size || patch.state !== 'complete'; ) {
+      for (let at = 0; at < patch.size || patch.state !== 'complete';) {
         signal.throwIfAborted()
         if (at < patch.size) {
           file ??= await open(patch.path).catch(() => undefined)

@@ -136,7 +136,7 @@ function inOrder(chunks: AsyncIterator<Uint8Array>): InputFiller {
   first.catch(() => undefined)
   let rest: Uint8Array = new Uint8Array()
   return async (into) => {
-    for (let filled = 0; filled < into.length; ) {
+    for (let filled = 0; filled < into.length;) {
       if (rest.length === 0) {
         const next = await (first ?? chunks.next())
         first = undefined

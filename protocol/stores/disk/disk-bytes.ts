@@ -152,7 +152,7 @@ class DiskBytes implements Bytes {
     const reader = new AheadReader(this.#reading.buffers, descriptor, first, stop)
     let verifiesAll = first === 0 && stop === this.size
     try {
-      for (let at = first; at < stop; ) {
+      for (let at = first; at < stop;) {
         signal?.throwIfAborted()
         const { chunk, filled } = await reader.next()
         if (trust.has(this.#stored.root, statOf(descriptor))) verifiesAll = false

@@ -161,7 +161,7 @@ export class DiskBlobs implements ContentStore {
     }
     const buffer = this.#reading.buffers.take()
     try {
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         signal?.throwIfAborted()
         const filled = await readFully(descriptor, buffer, at)
         if (filled > 0) yield buffer.subarray(0, filled)

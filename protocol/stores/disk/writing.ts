@@ -144,7 +144,7 @@ export class Staging {
 
   /** The chunk may be reused when this returns. */
   async push(chunk: Uint8Array): Promise<void> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#filled === this.#buffer.length) await this.#flush()
       const part = chunk.subarray(at, at + this.#buffer.length - this.#filled)
       this.#buffer.set(part, this.#filled)

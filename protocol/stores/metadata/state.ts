@@ -309,7 +309,7 @@ export class MetadataState implements Metadata {
       return removed
     }
     // The size of the entries is unknown, so the groups begin small and grow while the entries are.
-    for (let at = 0, count = FIRST_ROWS; at < versions.length; ) {
+    for (let at = 0, count = FIRST_ROWS; at < versions.length;) {
       const group = versions.slice(at, at + count)
       const rows = await Promise.all(group.map((version) => this.#rows.get(rowKey('version', scope, name, version))))
       for (const row of rows) if (row?.removedAt !== undefined) removed.add(row.version)

@@ -115,7 +115,7 @@ export function digestOfBytes(bytes: Uint8Array): Digest {
  */
 export async function scanRecords(pack: Buffer, salt: number, verifies: boolean): Promise<Buffer> {
   const entries: Buffer[] = []
-  for (let at = pack.indexOf(RECORD_MAGIC); at >= 0; ) {
+  for (let at = pack.indexOf(RECORD_MAGIC); at >= 0;) {
     let next = at + 1
     const entry = entryOf(pack.subarray(at, at + HEADER_BYTES), at, salt)
     if (entry) {

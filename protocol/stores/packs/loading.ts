@@ -95,7 +95,7 @@ async function readAround(file: PackFile, position: number, length: number, onHo
   }
   const end = Math.min(position + length, file.size)
   const bytes = Buffer.alloc(Math.max(0, end - position))
-  for (let at = position; at < end; ) {
+  for (let at = position; at < end;) {
     const next = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES)
     try {
       bytes.set(await file.read(at, next - at), at - position)

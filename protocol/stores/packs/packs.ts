@@ -218,7 +218,7 @@ export class Packs {
     this.#listings++
     try {
       for (const pack of this.#folder.packs.values())
-        for (let ordinal = 0; ordinal < pack.count && pack.liveCount > 0; ) {
+        for (let ordinal = 0; ordinal < pack.count && pack.liveCount > 0;) {
           const table = await this.#queue.run(async () => (pack.liveCount > 0 ? pack.table() : Buffer.alloc(0)))
           for (; ordinal * ENTRY_BYTES < table.length; ordinal++) if (pack.isLive(ordinal)) yield blobAt(table, ordinal)
         }

@@ -24,7 +24,7 @@ describe('a data set with more than 20,000 files', () => {
   const text = async (path: string) => (await send(`/repository/${path}`)).text()
   const listed = async (path: string) => {
     const items: { type: string; path: string; oid: string }[] = []
-    for (let next: string | undefined = path; next; ) {
+    for (let next: string | undefined = path; next;) {
       const reply: Response = await (next.startsWith(hub.url) ? fetch(next) : send(next))
       items.push(...((await reply.json()) as typeof items))
       next = /<(.+)>/.exec(reply.headers.get('link') ?? '')?.[1]

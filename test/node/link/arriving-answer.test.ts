@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { arrivingAnswer } from '../../../primary/fleet/arriving.js'
 import { ARRIVING_HEADERS, type ArrivingAsk } from '../../../protocol/contract/wire/arriving.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { Arrival } from '../../../protocol/stores/arrival.js'
 import { hashBody } from '../../../protocol/stores/blobs/hashing.js'
 
@@ -13,7 +12,7 @@ const THIN = { from: 0, rate: SIZE / 10 }
 
 /** The first tenth of the file has taken `ms`. The rest comes once the answer has begun to wait for it. */
 async function answerTo(ask: ArrivingAsk, ms: number, size: number | undefined): Promise<string | undefined> {
-  const rest = withResolvers<void>()
+  const rest = Promise.withResolvers<void>()
   async function* body(): AsyncGenerator<Uint8Array> {
     yield Buffer.alloc(HEAD)
     await rest.promise

@@ -7,7 +7,6 @@ import { metric } from '../../../bench/rig/rest.js'
 import { blockHashes, confirmedBlocks } from '../../../protocol/contract/wire/arriving.js'
 import type { NodeSettings, RunningPart } from '../../../protocol/process/settings.js'
 import { collect, singleChunk } from '../../../protocol/runtime/chunks.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { nodeAt, type TestFleet, testFleet, until } from '../../support/fleet.js'
 import { startNode } from '../../support/parts.js'
 import { rangedFile } from '../../support/ranged-file.js'
@@ -72,7 +71,7 @@ it('a file that is still arriving from a slow upstream crosses into a site once'
 
 it('an arriving file without a length crosses into a site once, and stays there', async () => {
   const file = randomBytes(SIZE)
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   upstream.answer('/archive', (_, response) => {
     response.write(file.subarray(0, SIZE / 2))
     void gate.promise.then(() => response.end(file.subarray(SIZE / 2)))

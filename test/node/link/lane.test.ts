@@ -12,7 +12,6 @@ import type { HttpHandler } from '../../../protocol/http/dispatcher.js'
 import { type ServeOptions, serve } from '../../../protocol/http/engine/server.js'
 import { uwsEngine } from '../../../protocol/http/engine/uws.js'
 import { text } from '../../../protocol/http/reply.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { until } from '../../support/fleet.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { Relay } from '../../support/relay.js'
@@ -56,7 +55,7 @@ describe('a lane', () => {
   }
 
   it('a lane carries a hundred questions at once on one connection, and leaves further ones to the link', async (t) => {
-    const all = withResolvers<void>()
+    const all = Promise.withResolvers<void>()
     let count = 0
     const { relay, url } = await primary(t, async ({ query }) => {
       if (++count === 100) all.resolve()

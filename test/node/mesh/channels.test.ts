@@ -151,7 +151,7 @@ test('a revoked member loses its channel at once', () =>
     const [a, b] = [await rig.join('a'), await rig.join('b')]
     await connectAll([a, b])
     b.handle('body', async function* (_, __, signal) {
-      for (; !signal.aborted; ) yield Buffer.alloc(100_000)
+      for (; !signal.aborted;) yield Buffer.alloc(100_000)
     })
     const endless = a.request(b.self, 'body', Buffer.of(), { signal: never, limit: 1e9, bulk: true })
     await endless.next()

@@ -1,7 +1,6 @@
 /** Peers that connect while a transfer runs, as they do just after a node has started. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { until } from '../../support/fleet.js'
 import { newSwarmRig } from './swarm-rig.js'
 
@@ -10,7 +9,7 @@ const MIB = 1_048_576
 /** A node in Lisbon begins to fetch a blob from the primary, which pauses. It then connects to a peer at `site` that has the blob. */
 async function connectDuringTransfer(t: TestContext, site: string) {
   const swarm = await newSwarmRig()
-  const resumed = withResolvers<void>()
+  const resumed = Promise.withResolvers<void>()
   t.after(() => {
     resumed.resolve()
     return swarm.close()

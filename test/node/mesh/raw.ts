@@ -11,7 +11,6 @@ import { secured } from '../../../node/mesh/connections/secured.js'
 import type { Mesh } from '../../../node/mesh/mesh.js'
 import { issueCertificate } from '../../../protocol/contract/trust/certificate.js'
 import { EXCHANGE } from '../../../protocol/contract/wire/peer.js'
-import { provideWithResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import type { Rig } from './rig.js'
 
 export interface RawPeer {
@@ -53,7 +52,6 @@ export async function rawPeer(rig: Rig, name: string): Promise<RawPeer> {
 
 /** `key` is the seed of an Ed25519 key, as every node has one, or any other key. */
 export async function bareNode(key: Uint8Array | PrivateKey, certificate: string): Promise<Libp2p> {
-  provideWithResolvers()
   const judge = { certificate: () => certificate, judge: () => Promise.resolve(), spoken: () => [EXCHANGE] }
   return createLibp2p({
     privateKey: key instanceof Uint8Array ? await generateKeyPairFromSeed('Ed25519', key) : key,

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { homes } from '../../../node/mesh/fetching/homes.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { until } from '../../support/fleet.js'
 import { type Blob, newSwarmRig, type SwarmRig, type TestNode } from './swarm-rig.js'
 
@@ -86,7 +85,7 @@ test('a transfer leaves the other site as soon as its own line is back', async (
 test('fifty small blobs that are requested one after another all reach the primary before it has sent the first', async (t) => {
   const { swarm, node, other } = await twoNodes(t, 'hamburg')
   const { primary } = swarm
-  const answered = withResolvers<void>()
+  const answered = Promise.withResolvers<void>()
   t.after(() => answered.resolve())
   primary.pace = () => answered.promise
   const asked = new Set<string>()
@@ -133,7 +132,7 @@ test('a guess crosses into a site once, and enters the cache of its home only wh
 test('a home says that it is working while it fetches a blob for the guess of a neighbour', async (t) => {
   const { swarm, node, other } = await twoNodes(t, 'hamburg')
   const { stored, scope } = await blobAt(swarm, other, MIB)
-  const [asked, line] = [withResolvers<void>(), withResolvers<void>()]
+  const [asked, line] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   swarm.primary.pace = () => {
     asked.resolve()
     return line.promise

@@ -7,7 +7,6 @@ import { inclusionProof } from '../../../protocol/contract/log/merkle.js'
 import { encodeBundled, encodePieceAnswer } from '../../../protocol/contract/wire/swarm.js'
 import { pause, wallClock } from '../../../protocol/runtime/clock.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { type Manner, manners } from '../../support/evil/manners.js'
 import { until } from '../../support/fleet.js'
 import { reached } from './rig.js'
@@ -190,7 +189,7 @@ test('a home that does not answer delays one small blob, not each of them', () =
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
       yield* []
     })
-    for (let left = 4; left > 0; ) {
+    for (let left = 4; left > 0;) {
       const blob = await swarm.blob(1000)
       if (homeOf(swarm.nodes, blob) !== silent) continue
       assert.ok((await reader.read(blob)).body.equals(blob.bytes))
@@ -207,7 +206,7 @@ test('a home says that it is working only while it fetches a small blob for the 
     const blob = await blobAt(swarm, swarm.nodes, 0, 1000)
     const isWorking = () => new MeshSwarm(reader.mesh, () => true, wallClock).isWorking(home.mesh.self)
     assert.equal(await isWorking(), false)
-    const line = withResolvers<void>()
+    const line = Promise.withResolvers<void>()
     swarm.primary.pace = () => line.promise
     const reading = reader.read(blob)
     await until(isWorking).finally(line.resolve)
@@ -306,7 +305,7 @@ test('if the primary is cut off during a transfer, the download waits and contin
     const reading = (async () => {
       for await (const chunk of bytes.read()) parts.push(Buffer.from(chunk))
     })()
-    for (let refused = false; !refused; ) {
+    for (let refused = false; !refused;) {
       refused = await node.blobs.open(blob.stored, blob.scope).then(
         () => false,
         (error: { code: string; retryAfter: number }) => error.code === 'blob_unavailable' && error.retryAfter > 0,

@@ -147,7 +147,7 @@ describe('nothing in a reply depends on what the reader may not see', () => {
         for (const url of LISTS)
           for (const limit of [1, 100]) {
             const pages: unknown[] = []
-            for (let next: string | null = ''; next !== null && pages.length < 20; ) {
+            for (let next: string | null = ''; next !== null && pages.length < 20;) {
               const page = await answer(
                 `${url}&limit=${limit}${next === '' ? '' : `&after=${encodeURIComponent(next)}`}`,
               )

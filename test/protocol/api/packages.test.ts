@@ -189,7 +189,7 @@ describe('packages by REST', () => {
     await fleet.repository('fixes', 'npm', { public: false })
     for (const version of ['1.9.4', '2.0.0', '1.9.5']) await publish('fixes', 'tool', version, {})
     const listed: string[] = []
-    for (let next: string | null = ''; next !== null; ) {
+    for (let next: string | null = ''; next !== null;) {
       const page = `limit=1${next === '' ? '' : `&after=${encodeURIComponent(next)}`}`
       const found = await get(`/repositories/fixes/package/versions?package=tool&${page}`, { as: 'ann' })
       listed.push(found.items[0].version)
@@ -329,7 +329,7 @@ describe('packages by REST', () => {
     for (const name of ['@acme/date-picker', 'react-datepicker', 'dialog']) await publish('widgets', name, '1.0.0', {})
     const search = async (q: string, limit = 9) => {
       const found: string[] = []
-      for (let after = ''; ; ) {
+      for (let after = ''; ;) {
         const page = await get(`/search/packages?repository=widgets&limit=${limit}&q=${encodeURIComponent(q)}${after}`)
         found.push(...page.items.map((one: { package: string }) => one.package))
         if (page.next === null) return found

@@ -169,7 +169,7 @@ describe('search', () => {
       const bytes = 'the same bytes in each of the files'
       for (const key of ['open', 'closed']) await put(key, publish('same', '1', ['z', 'x', 'y'], [], bytes))
       const found: string[] = []
-      for (let after: string | null = ''; after !== null && found.length < 20; ) {
+      for (let after: string | null = ''; after !== null && found.length < 20;) {
         const page = await get('ann', `/api/v1/search/artifacts?checksum=${digestOf(bytes)}&limit=2${after}`)
         for (const { repository, path } of page.items) found.push(`${repository}:${path}`)
         after = page.next && `&after=${page.next}`

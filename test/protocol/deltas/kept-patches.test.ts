@@ -6,7 +6,6 @@ import { it, type TestContext } from 'node:test'
 import { Timeline } from '../../../bench/simulation/timeline.js'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { KeptPatches } from '../../../protocol/stores/deltas/kept-patches.js'
 
 /** The folder has room for ten bytes. A patch is its name, twice. */
@@ -29,7 +28,7 @@ async function keeping(test: TestContext) {
 
 it('a patch is made once, and read while it grows, also if its first reader leaves', async (test) => {
   const { made, open, read } = await keeping(test)
-  const rest = withResolvers<void>()
+  const rest = Promise.withResolvers<void>()
   const first = open('ab', rest.promise)
   assert.equal(String((await first.next()).value), 'ab')
   await first.return()

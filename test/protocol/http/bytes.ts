@@ -47,5 +47,5 @@ const PERIOD = 251
 const REPEATED = Buffer.from(Array.from({ length: 4096 * PERIOD }, (_, i) => i % PERIOD))
 
 function fill(bytes: Buffer, offset: number): void {
-  for (let at = 0; at < bytes.length; ) at += REPEATED.copy(bytes, at, (offset + at) % PERIOD)
+  for (let at = 0; at < bytes.length;) at += REPEATED.copy(bytes, at, (offset + at) % PERIOD)
 }

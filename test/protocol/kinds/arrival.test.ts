@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { FileRecord } from '../../../protocol/contract/records/packages.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { Arrival } from '../../../protocol/stores/arrival.js'
 import { DiskBlobs } from '../../../protocol/stores/disk/disk.js'
 import { BufferedBytes } from '../../../protocol/stores/disk/disk-bytes.js'
@@ -157,7 +156,7 @@ it('a reader far behind an arriving file gets its bytes from the disk, without w
   t.after(() => blobs.close().then(() => rm(folder, { recursive: true })))
   const body = randomBytes(12 * KIB * KIB)
   const half = body.length / 2
-  const [halfway, rest] = [withResolvers<void>(), withResolvers<void>()]
+  const [halfway, rest] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   async function* sent(): AsyncIterable<Uint8Array> {
     yield* pieces(body.subarray(0, half), 50 * KIB, Promise.resolve())
     halfway.resolve()

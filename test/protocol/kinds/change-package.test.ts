@@ -4,7 +4,6 @@ import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { LeaseRecord } from '../../../protocol/contract/records/fleet.js'
 import { changePackage } from '../../../protocol/registry/kinds/change-package.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { MemoryFleet } from '../../support/memory-fleet.js'
 import { ORIGIN } from '../../support/request.js'
 
@@ -73,7 +72,7 @@ describe('changePackage', () => {
   it('a writer that hangs in its turn does not hold up the others', async (t) => {
     await fleet.repository('stuck', 'generic')
     t.mock.timers.enable({ apis: ['setTimeout'] })
-    const [inTurn, released] = [withResolvers<void>(), withResolvers<void>()]
+    const [inTurn, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     let attempts = 0
     const slow = changePackage(call('stuck'), 'moss', async () => {
       if (++attempts === 1) await changePackage(call('stuck'), 'moss', async () => ({ steps: [publish('0.1')] }))

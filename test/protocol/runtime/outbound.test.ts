@@ -1,13 +1,12 @@
-/** The choice of a proxy, tunnels through it, and the certificate authorities of each system. */
+/** The choice of a proxy, tunnels through it, and the certificate authorities that are trusted. */
 import assert from 'node:assert/strict'
-import { X509Certificate } from 'node:crypto'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { rootCertificates } from 'node:tls'
 import { deadline } from '../../../protocol/runtime/deadline.js'
-import { systemAuthorities, trustedAuthorities } from '../../../protocol/runtime/outbound/authorities.js'
+import { trustedAuthorities } from '../../../protocol/runtime/outbound/authorities.js'
 import { parseProxy, proxyFor, type Variables } from '../../../protocol/runtime/outbound/proxy.js'
 import { openTcp } from '../../../protocol/runtime/outbound/sockets.js'
 import { selfSigned } from '../../support/certificate.js'
@@ -90,34 +89,12 @@ describe('certificate authorities', () => {
 
   it('those that variables name are trusted beside the built-in ones', async () => {
     const ownOf = async (variables: Variables) => {
-      const trusted = await trustedAuthorities(variables, 'linux')
+      const trusted = await trustedAuthorities(variables)
       assert.ok(trusted.includes(rootCertificates[0]?.trim() ?? ''))
       return pems.map((pem) => trusted.includes(pem))
     }
     const files = { NODE_EXTRA_CA_CERTS: join(folder, '0'), SSL_CERT_FILE: join(folder, '1') }
     assert.deepEqual(await ownOf(files), [true, true, false])
     assert.deepEqual(await ownOf({ SSL_CERT_DIR: `${folder}/none:${folder}` }), [true, true, true])
-  })
-
-  it('a certificate in a keychain counts only if macOS trusts it', async () => {
-    const found = await systemAuthorities({}, 'darwin', async (_, [command, ...args]) => {
-      if (command === 'find-certificate') return pems.join('\n')
-      return (await readFile(args[args.indexOf('-c') + 1] ?? '', 'utf8')) === pems[1] ? '' : undefined
-    })
-    assert.deepEqual(found, [pems[1]])
-  })
-
-  it('a root of Windows counts unless it is disallowed, or lies among the intermediate authorities', async () => {
-    const entry = (store: string, index: number): string => {
-      const { raw, fingerprint } = new X509Certificate(pems[index] ?? '')
-      const property = (id: number, bytes: Buffer) => [Buffer.from(Uint32Array.of(id, 1, bytes.length).buffer), bytes]
-      const blob = Buffer.concat([...property(3, Buffer.alloc(20)), ...property(32, raw)]).toString('hex')
-      const key = `HKEY_CURRENT_USER\\Software\\Microsoft\\SystemCertificates\\${store}\\Certificates`
-      return `${key}\\${fingerprint.replaceAll(':', '')}\r\n    Blob    REG_BINARY    ${blob}\r\n\r\n`
-    }
-    const listing = entry('ROOT', 0) + entry('Root', 1) + entry('Disallowed', 1) + entry('CA', 2)
-    const found = await systemAuthorities({}, 'win32', async () => listing)
-    const distinct = [...new Set(found.map((pem) => pem.trim()))]
-    assert.deepEqual(distinct, [pems[0]])
   })
 })

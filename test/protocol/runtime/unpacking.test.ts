@@ -5,7 +5,6 @@ import { describe, it } from 'node:test'
 import { unpackList } from '../../../protocol/registry/kinds/unpack-list.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
 import { type Packing, Unpacking } from '../../../protocol/runtime/unpacking.js'
-import { withResolvers } from '../../../protocol/runtime/with-resolvers.js'
 import { xz, zstd } from '../../support/packing.js'
 
 const CONTENT = Buffer.from(Array.from({ length: 1_200_000 }, (_, i) => (i * i) % 251))
@@ -50,7 +49,7 @@ describe('the memory that unpacking takes', () => {
     const wide = zstd(Buffer.alloc(600_000))
     wide[5] = 17 << 3
     const begun = new Set<Unpacking>()
-    const [two, three] = [withResolvers<void>(), withResolvers<void>()]
+    const [two, three] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const all = Array.from({ length: 3 }, () => {
       const unpacking: Unpacking = new Unpacking('zst', () => {
         if (begun.add(unpacking).size === 2) two.resolve()

@@ -40,7 +40,7 @@ test('frames can be read into provided memory, and there is room even after a ma
   const reader = new PeerFrames((id, bytes) => (id === 3 ? memory.subarray(0, bytes) : undefined))
   const read: PeerFrame[] = []
   const put = (): void => {
-    for (let at = 0; at < wire.length; ) {
+    for (let at = 0; at < wire.length;) {
       const some = wire.copy(reader.room, 0, at, at + 16_384)
       at += some
       const frame = reader.filled(some)

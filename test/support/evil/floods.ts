@@ -94,7 +94,7 @@ async function pour(
   times = MOST_SENDS,
 ): Promise<void> {
   await connect(node, target)
-  for (let at = 0; at < times; ) {
+  for (let at = 0; at < times;) {
     const connection = node.getConnections().find(({ status }) => status === 'open')
     if (!connection) return connect(node, target)
     const stream = await connection.newStream(protocol).catch(() => undefined)

@@ -92,7 +92,7 @@ export async function* filesOf(
 }
 
 async function* inPages(find: RangeQuery, first: SourceReply): AsyncIterable<ArtifactoryFile> {
-  for (let after: Row | undefined; ; ) {
+  for (let after: Row | undefined; ;) {
     const page = (await bodyOf(after ? await find({ after }, SORTED) : first, results)).results
     const upTo = page.at(-1)
     if (!upTo) return

@@ -91,7 +91,7 @@ export class Tree {
       if (!found.isFile()) throw new RegistryError('missing', 'It is no plain file')
       const { start, end } = range ?? { start: 0, end: found.size }
       const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, end - start))
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         this.#signal.throwIfAborted()
         const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, end - at), at)
         if (bytesRead === 0) return

@@ -116,7 +116,7 @@ function demand(parts: Element[], tag: number): void {
 /** The elements between two positions. */
 function elements(bytes: Buffer, { start, end }: Pick<Element, 'start' | 'end'>): Element[] {
   const found: Element[] = []
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const element = headerAt(bytes, at)
     if (!element || element.end > end) throw new RangeError('a length that does not fit')
     found.push(element)

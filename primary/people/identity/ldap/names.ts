@@ -11,7 +11,7 @@ const ESCAPED = /((?:\\[0-9A-Fa-f]{2})+)|\\(.)/gsu
 export function normalDn(dn: string): string | undefined {
   const names: string[][] = [[]]
   PART.lastIndex = 0
-  for (let ended = false; !ended; ) {
+  for (let ended = false; !ended;) {
     const [, type = '', value = '', separator] = PART.exec(dn) ?? []
     if (type === '') return undefined
     names.at(-1)?.push(`${type.toLowerCase()}=${dnValue(prepared(unescaped(value)))}`)

@@ -99,7 +99,7 @@ export function instant(text: string): number | undefined {
 
 function measure(xml: string): void {
   let [depth, elements] = [0, 0]
-  for (let at = xml.indexOf('<'); at !== -1; ) {
+  for (let at = xml.indexOf('<'); at !== -1;) {
     const next = xml[at + 1]
     if (next === '!' || next === '?') throw new Error('a DOCTYPE, comment, CDATA or instruction')
     const end = endOfTag(xml, at + 1)

@@ -30,7 +30,7 @@ export class Assembler {
   write(symbols: Uint16Array): Uint8Array {
     this.#bit = 0
     let header = 0
-    for (let at = this.#run(symbols, 0, PLAIN); at < symbols.length; ) {
+    for (let at = this.#run(symbols, 0, PLAIN); at < symbols.length;) {
       const symbol = symbols[at]
       if (this.#bit > MOST_BYTES * 8) throw damagedPatch('a stretch is too long')
       if (symbol === HEADER) header = this.#bit

@@ -52,7 +52,7 @@ export class BasePages {
   /** The last page that begins at or before this symbol. */
   pageOf(position: number): BasePage {
     let low = 0
-    for (let high = this.known.length; low < high; ) {
+    for (let high = this.known.length; low < high;) {
       const middle = (low + high) >> 1
       if ((this.known[middle]?.start ?? 0) <= position) low = middle + 1
       else high = middle
@@ -82,7 +82,7 @@ export class BasePages {
 
   /** Fills `into` from `start` up to `end` with the symbols from this position on. */
   copy(position: number, into: Uint16Array, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const page = this.pageOf(position + at - start)
       const from = position + at - start - page.start
       const part = this.symbolsOf(page).subarray(from, from + end - at)

@@ -41,7 +41,7 @@ export function encodeEdits(symbols: Uint16Array, matches: readonly SymbolMatch[
     columns.copies.number(length)
     if (isChange) columns.changes.signed((symbols[done] ?? 0) - pages.symbolAt(from - 1))
     else writeSymbols(columns, symbols, done, at)
-    for (let end = from + length; end > from - Number(isChange); ) {
+    for (let end = from + length; end > from - Number(isChange);) {
       const page = pages.pageOf(end - 1)
       used.add(page)
       end = page.start
@@ -72,7 +72,7 @@ export function decodeEdits(edits: Uint8Array, pages: BasePages, into: Uint16Arr
   pages.known = []
   while (columns.pages.hasMore && pages.known.length < MOST_MISSES)
     pages.known.push({ start: columns.pages.number(), mark: columns.pages.number() })
-  for (let done = 0, shift = 0; ; ) {
+  for (let done = 0, shift = 0; ;) {
     const at = done + columns.inserts.number()
     const length = columns.copies.hasMore ? columns.copies.number() : 0
     if (at + length > into.length || pages.misses > mostMisses) throw damagedPatch('a stretch takes too much work')

@@ -79,7 +79,7 @@ export function* readFrames(
     throw damagedPatch('it has an unknown frame')
   }
   if (!take(MAGIC.length).equals(MAGIC)) throw damagedPatch('it has an unknown format')
-  for (let left = size; left > 0; ) {
+  for (let left = size; left > 0;) {
     const head = take(HEAD_BYTES)
     const frameBytes = head.readUIntBE(1, 6)
     const part = partOf(head.toString('latin1', 0, 1), frameBytes)

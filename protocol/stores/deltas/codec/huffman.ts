@@ -103,7 +103,7 @@ export class BlockCodes {
     let bit = start
     for (let at = 0; at < ownLengths; at++, bit += 3) lengths[HEADER_ORDER[at] ?? 0] = bitsAt(view, bit) & 7
     if (!code.define(lengths.subarray(0, HEADER_ORDER.length))) return -1
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const found = code.read(bitsAt(view, bit))
       if (found === 0) return -1
       const value = found >> 4
