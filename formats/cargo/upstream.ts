@@ -67,7 +67,7 @@ async function* afterMove(path: string, locator: FileLocator): AsyncGenerator<Lo
   if (url && url !== (await locator.listedUrls?.())?.[path]) yield { url }
 }
 
-/** As cargo does, skips lines that describe no version of this crate, and takes the last line of a version. Throws `upstream`. */
+/** Skips lines that describe no version of this crate, as cargo does. Takes the last line of a version. Throws `upstream`. */
 export async function parseIndex(
   name: string,
   document: Uint8Array,

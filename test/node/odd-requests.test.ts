@@ -34,7 +34,7 @@ describe('odd requests to a node', () => {
   })
   after(() => fleet.close())
 
-  const health = async () => (await (await fetch(`${node}/health`)).json()) as { primary: string }
+  const health = async () => (await (await fetch(`${node}/health`)).json()) as { primary: string; engine: string }
   const ask = async (bytes: string): Promise<string> => {
     const client = await RawClient.open(port)
     await client.send(bytes)
@@ -55,10 +55,11 @@ describe('odd requests to a node', () => {
     return `POST /api/v1/auth/login${query} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`
   }
 
-  it('UTF-8 in a header or a query reaches the primary', async () => {
+  it('UTF-8 in a header reaches the primary, and in a query unless the engine refuses it', async () => {
     const utf8 = Buffer.from('日本 é').toString('latin1')
     assert.equal(statusOf(await ask(login(`X-Note: a ${utf8} b\r\n`))), 200)
-    assert.equal(statusOf(await ask(login('', `?x=${utf8.replace(' ', '')}`))), 200)
+    const expected = (await health()).engine === 'uws' ? 200 : 400
+    assert.equal(statusOf(await ask(login('', `?x=${utf8.replace(' ', '')}`))), expected)
   })
 
   it('a control character in a header is the client’s fault, however often it is sent', async () => {
@@ -85,7 +86,9 @@ describe('odd requests to a node', () => {
           const { bytes, whole } = next
           if (whole) {
             const status = await finalStatus(async () => statusOf(await ask(bytes)))
-            if (status === undefined || status >= 500) wrong.push(`${status}: ${JSON.stringify(bytes.slice(0, 300))}`)
+            const isNoProxy = status === 501 && bytes.startsWith('CONNECT ')
+            if (status === undefined || (status >= 500 && !isNoProxy))
+              wrong.push(`${status}: ${JSON.stringify(bytes.slice(0, 300))}`)
             continue
           }
           // An incomplete request has no reply yet: the client goes away in the middle.

@@ -20,6 +20,15 @@ import { freePortOfUp } from '../support/ports.js'
 
 const RELEASE = '015cd06a'
 const SOURCES = ['package.json', 'migrations', 'protocol', 'primary', 'node', 'formats', 'admin', 'deploy']
+/** That release imports these packages, which are no dependencies today. It calls them only for traces, and beyond the loopback address. */
+const UNUSED_IMPORTS = {
+  'node/node_modules/@libp2p/mdns': ['mdns'],
+  'protocol/node_modules/@opentelemetry/sdk-trace-base': [
+    'AlwaysOnSampler',
+    'BasicTracerProvider',
+    'BatchSpanProcessor',
+  ],
+}
 const START_MS = 600_000
 const FOLLOW_MS = 120_000
 
@@ -73,13 +82,11 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
     await run('git', ['archive', '--output', join(dir, 'earlier.tar'), RELEASE, ...SOURCES], { cwd: today })
     await run('tar', ['-xf', join(dir, 'earlier.tar'), '-C', earlier()])
     await symlink(join(today, 'node_modules'), join(earlier(), 'node_modules'))
-    // That release imports this package, which is no dependency today. It calls it only beyond the loopback address.
-    const unused = join(earlier(), 'node', 'node_modules', '@libp2p', 'mdns')
-    await mkdir(unused, { recursive: true })
-    await writeFile(
-      join(unused, 'index.js'),
-      "export const mdns = () => { throw new Error('There is no multicast here') }",
-    )
+    for (const [folder, names] of Object.entries(UNUSED_IMPORTS)) {
+      await mkdir(join(earlier(), folder), { recursive: true })
+      const stubs = names.map((name) => `export function ${name}() { throw new Error('${name} is missing here') }`)
+      await writeFile(join(earlier(), folder, 'index.js'), stubs.join('\n'))
+    }
     await run(process.execPath, [join(earlier(), 'deploy', 'build.mjs')])
     await up(earlier())
     rest = await signIn(primary(), password)

@@ -279,8 +279,8 @@ describe('the REST interface', () => {
     assert.equal(JSON.parse((await world.state.version(scope, 'props', ''))?.meta ?? '').kind, 'file')
     for (const properties of [{ 'a b': 'x' }, { x: 1 }, { x: { y: 1 } }, { x: 'y'.repeat(5000) }])
       assert.equal(await world.status('admin', 'PATCH', path, { properties }), 400)
-    const polluted = await world.ok('admin', 'PATCH', path, '{"properties":{"__proto__":"x"}}')
-    assert.deepEqual(Object.keys(polluted.properties).sort(), ['b', 'build.id', 'c'])
+    assert.equal(await world.status('admin', 'PATCH', path, '{"properties":{"__proto__":"x"}}'), 400)
+    assert.deepEqual(Object.keys((await world.ok('admin', 'GET', path)).properties).sort(), ['b', 'build.id', 'c'])
     assert.equal(
       await world.status('admin', 'PATCH', `${A}/repositories/lib/artifacts/absent`, { properties: {} }),
       404,

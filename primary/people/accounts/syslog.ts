@@ -4,7 +4,7 @@
  * fit are counted and dropped; they remain in the trail itself and can be fetched with `cairn audit export`.
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram'
-import { connect, type Socket } from 'node:net'
+import { connect, isIP, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { connect as connectTls } from 'node:tls'
 import { unbracketed } from '../../../protocol/http/address.js'
@@ -111,7 +111,9 @@ export class Syslog {
     const port = Number(given) || (PORTS[protocol] ?? 0)
     const name = unbracketed(host)
     const wire =
-      protocol === 'tls:' ? connectTls({ host: name, port, servername: name }) : connect({ host: name, port })
+      protocol === 'tls:'
+        ? connectTls({ host: name, port, ...(isIP(name) === 0 && { servername: name }) })
+        : connect({ host: name, port })
     wire.setTimeout(CONNECT_MS, () => wire.destroy(new Error('the syslog server does not answer')))
     wire.once(protocol === 'tls:' ? 'secureConnect' : 'connect', () => {
       wire.setTimeout(0)

@@ -62,6 +62,13 @@ async function sparseRegistry() {
 compare({
   format: 'cargo',
   title: 'cargo with odd crates',
+  differences: [
+    {
+      matches: /file (vendor\/twice\/|Cargo\.lock: . checksum)/,
+      page: 'cargo.md',
+      says: 'Cairn keeps the last line',
+    },
+  ],
   clients: [CARGO],
   upstream: async () => {
     const registry = await sparseRegistry()

@@ -144,7 +144,9 @@ describe('a lane', () => {
   })
 
   it('a lane is not needed with a primary that speaks only HTTP/1.1', async (t) => {
-    const { url } = await primary(t, () => text('fine'), { engine: await uwsEngine() })
+    const engine = await uwsEngine().catch(() => undefined)
+    if (!engine) return t.skip('uWebSockets.js does not run here')
+    const { url } = await primary(t, () => text('fine'), { engine })
     const link = new PrimaryLink({ url, pin: tls.pin, identity: undefined, now: Date.now })
     t.after(() => link.close())
     for (let i = 0; i < 20; i++)
