@@ -22,7 +22,7 @@ export function dispatcherTo(
       (socket) => done(null, socket),
       (error: Error) => done(error, null),
     )
-  const pool = new Pool(url.origin, { ...limits, connect })
+  const pool = new Pool(url.origin, { ...limits, connect, allowH2: false })
   if (!proxy || url.protocol === 'https:') return pool
   const login = proxy.authorization === undefined ? {} : { 'proxy-authorization': proxy.authorization }
   return pool.compose((dispatch) => (request, handler) => {

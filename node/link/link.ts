@@ -320,6 +320,8 @@ export class PrimaryLink {
       ),
       connections,
       pipelining: 1,
+      // Otherwise undici opens no second connection before the first one has shown its version of HTTP.
+      allowH2: false,
       headersTimeout: firstByteMs,
       bodyTimeout: IDLE_MS,
       keepAliveTimeout: KEPT_MS,

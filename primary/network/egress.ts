@@ -40,7 +40,13 @@ export class Egress {
     // Reading the certificates anew would block the process for a tenth of a second for each connection.
     const trusted = ca === undefined ? {} : { secureContext: createSecureContext({ ca: [...rootCertificates, ca] }) }
     const tls = { ...trusted, timeout: connectMs, allowH2: false }
-    const pool = { connections, pipelining: 1, maxHeaderSize: MAX_HEADER_BYTES, factory: poolThatFailsAtResets }
+    const pool = {
+      connections,
+      pipelining: 1,
+      allowH2: false,
+      maxHeaderSize: MAX_HEADER_BYTES,
+      factory: poolThatFailsAtResets,
+    }
     this.#guard = guard
     this.#isException = proxyExceptions(noProxy)
     this.#straight = new Agent({ ...pool, connect: guardedConnect({ guard, resolve, tls }) }).compose(refuseUnsendable)

@@ -134,6 +134,7 @@ export class StandbyRelay {
         connect: pinned(this.#options.pin),
         connections: CONNECTIONS,
         pipelining: 1,
+        allowH2: false,
         headersTimeout: FIRST_BYTE_MS,
         bodyTimeout: IDLE_MS,
         keepAliveTimeout: KEPT_MS,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
+import { chooseEngine } from '../../protocol/http/engine/choice.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
 import { CHROMIUM, openBrowser, visit } from './chromium.js'
@@ -9,8 +10,11 @@ import { missing } from './client.js'
 
 const PASSWORD = 'correct horse battery staple'
 
+const { engine, reason } = await chooseEngine('auto', { name: 'uws', reason: 'under test' })
+const OPTIONS = { node: missing(CHROMIUM), uws: engine.name === 'uws' ? missing(CHROMIUM) : { skip: reason } }
+
 for (const httpEngine of ['node', 'uws'] as const)
-  describe(`the home page in a browser, with the engine ${httpEngine}`, missing(CHROMIUM), () => {
+  describe(`the home page in a browser, with the engine ${httpEngine}`, OPTIONS[httpEngine], () => {
     let fleet: TestFleet
     let browser: Browser
     before(async () => {

@@ -88,6 +88,8 @@ describe('behind a reverse proxy', () => {
       let ended: Promise<unknown>
       let said = ''
       const agent = new Agent({
+        // HTTP/2 has no status line.
+        allowH2: false,
         connect: {
           rejectUnauthorized: false,
           lookup: (_host, _options, found) => found(null, [{ address: '127.0.0.1', family: 4 }]),
