@@ -2,8 +2,7 @@
  * What tracing costs a node and a primary. Without OTEL_* variables no code of it is loaded, so the first row of each request compares two
  * such fleets: it shows the spread of this machine.
  *
- * The aim is missed. A cached file takes a node about 16 µs, so 3 % leave 50 µs for making, encoding and sending a span. At the primary,
- * Node 20 tracks every promise while a sampled request waits.
+ * The aim is missed. A cached file takes a node about 16 µs, so 3 % leave 50 µs for making, encoding and sending a span.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'

@@ -13,7 +13,6 @@ import { json, type Reply } from '../../protocol/http/reply.js'
 import { changePackage } from '../../protocol/registry/kinds/change-package.js'
 import { singleChunk } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { extended } from '../../protocol/runtime/extended.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { PublishTarget } from '../../protocol/stores/publish-target.js'
 import { decodeBase64 } from '../text/base64-stream.js'
@@ -165,12 +164,13 @@ function entryOf(
   inspected: Inspected,
 ): JsonObject {
   const { hasInstallScript: _, _hasShrinkwrap: __, ...sent } = entry
-  return extended(sent, {
+  return {
+    ...sent,
     _hasShrinkwrap: inspected.hasShrinkwrap,
     ...(hasInstallScript(entry) ? { hasInstallScript: true } : {}),
     _npmUser: request.imported ? sent._npmUser : personOf(principal),
     [PUBLISHED_TAGS]: tags,
-  })
+  }
 }
 
 async function keepBundle(
@@ -200,7 +200,7 @@ function commit(
   return changePackage(call, name, async ({ package: known }) => {
     const tags = await tagsFor(call, published.tags, known)
     const notes = changedNotes(call, published, inspected, tags, known)
-    const steps: Step[] = [extended(step, { tags })]
+    const steps: Step[] = [{ ...step, tags }]
     if (notes !== undefined) steps.push({ kind: 'amend', package: name, version: null, meta: notes })
     return { steps, isLocked: notes !== undefined }
   })

@@ -7,7 +7,6 @@
 import { posix } from 'node:path'
 import semver from 'semver'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { extended } from '../../protocol/runtime/extended.js'
 import { pastLimit } from '../../protocol/runtime/reading/budget.js'
 import { isObject, type JsonObject } from '../text/json.js'
 import { unscoped } from './name.js'
@@ -24,7 +23,8 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
   const bundled = bundledIn(manifest)
   // npm lists the files of such a folder.
   const hasFolderOfCommands = isObject(manifest.directories) && manifest.bin === undefined
-  const entry: JsonObject = extended(published, {
+  const entry: JsonObject = {
+    ...published,
     peerDependenciesMeta,
     engines,
     os,
@@ -40,7 +40,7 @@ export function entryFor(published: JsonObject, inspected: Inspected): JsonObjec
     bin: hasFolderOfCommands ? published.bin : objectOf(commandsOf(manifest)),
     scripts: objectOf(scriptsIn(inspected)),
     gypfile: published.gypfile === true && !hasBindingGyp ? undefined : published.gypfile,
-  })
+  }
   return Object.fromEntries(Object.entries(entry).filter(([, value]) => value !== undefined))
 }
 

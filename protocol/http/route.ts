@@ -74,7 +74,7 @@ function allowed<R extends Routable>(compiled: Compiled<R>[], path: string): str
 function compileRoute<R extends Routable>(route: R): Compiled<R> {
   const names: string[] = []
   const source = route.pattern.replace(/:([A-Za-z_]\w*)(\*?)|[^:]+|:/g, (part, name?: string, star?: string) => {
-    if (name === undefined) return literally(part)
+    if (name === undefined) return RegExp.escape(part)
     const grammar = route.params[name]
     if (grammar !== undefined && grammar.flags !== '')
       throw new Error(`The grammar of :${name} in ${route.pattern} has flags`)
@@ -85,10 +85,6 @@ function compileRoute<R extends Routable>(route: R): Compiled<R> {
   const prefix = route.pattern.split(':', 1)[0] ?? ''
   // The empty group makes `groups` exist even for patterns without parameters.
   return { route, prefix, names, expression: new RegExp(`^(?<whole>)${source}$`, 's') }
-}
-
-function literally(literal: string): string {
-  return literal.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 }
 
 function append<K, V>(map: Map<K, V[]>, key: K, value: V): void {

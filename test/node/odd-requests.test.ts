@@ -34,7 +34,7 @@ describe('odd requests to a node', () => {
   })
   after(() => fleet.close())
 
-  const health = async () => (await (await fetch(`${node}/health`)).json()) as { primary: string; engine: string }
+  const health = async () => (await (await fetch(`${node}/health`)).json()) as { primary: string; http_engine: string }
   const ask = async (bytes: string): Promise<string> => {
     const client = await RawClient.open(port)
     await client.send(bytes)
@@ -58,7 +58,7 @@ describe('odd requests to a node', () => {
   it('UTF-8 in a header reaches the primary, and in a query unless the engine refuses it', async () => {
     const utf8 = Buffer.from('日本 é').toString('latin1')
     assert.equal(statusOf(await ask(login(`X-Note: a ${utf8} b\r\n`))), 200)
-    const expected = (await health()).engine === 'uws' ? 200 : 400
+    const expected = (await health()).http_engine === 'uws' ? 200 : 400
     assert.equal(statusOf(await ask(login('', `?x=${utf8.replace(' ', '')}`))), expected)
   })
 

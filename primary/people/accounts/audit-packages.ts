@@ -6,7 +6,6 @@
 
 import type pg from 'pg'
 import type { Position } from '../../../protocol/contract/records/changes.js'
-import { extended } from '../../../protocol/runtime/extended.js'
 import { lru } from '../../../protocol/runtime/lru.js'
 import { isImplied, isSameUpload } from '../../events/actions.js'
 import type { RegistryEvent } from '../../events/event.js'
@@ -118,7 +117,7 @@ function uploadOf(who: string, { repository, package: name, version }: RegistryE
 
 function rowOf({ id, type, time, data }: RegistryEvent, tags: readonly string[]): DatedEntry {
   const { by, repository, format, package: name, version, tag, files, reason } = data
-  const ownTag = tagOf(extended(data, { tags }))
+  const ownTag = tagOf({ ...data, tags })
   const path = type.startsWith('files.') && Array.isArray(files) ? files[0]?.path : undefined
   const known = { repository, format, package: name, version, tag, tags: tags.join(', ') || undefined, path, reason }
   return {

@@ -6,7 +6,6 @@
 import pg from 'pg'
 import type { AuditEntry } from '../../../protocol/rest/api/serve.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { extended } from '../../../protocol/runtime/extended.js'
 import { CHAIN_START, chainedText, type ExportedAuditRow } from './audit-chain.js'
 
 export interface AuditRow extends AuditEntry {
@@ -240,7 +239,7 @@ export class Audit {
     })
     return rows.flatMap(({ row_id, row_hash }, i) => {
       const entry = entries[i]
-      return entry ? [extended(entry, { id: Number(row_id), hash: row_hash.toString('hex') })] : []
+      return entry ? [{ ...entry, id: Number(row_id), hash: row_hash.toString('hex') }] : []
     })
   }
 

@@ -6,7 +6,6 @@ import { FLEET } from '../../../protocol/contract/records/changes.js'
 import { switchedTo, withdrawnSwitch } from '../../../protocol/rest/resources/measure.js'
 import type { ConfigurationSection, FieldValues, OperationCall } from '../../../protocol/rest/resources/section.js'
 import { userJson } from '../../../protocol/rest/shapes/records.js'
-import { extended } from '../../../protocol/runtime/extended.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { PrimaryAccounts } from './accounts.js'
 import { isUserName } from './users.js'
@@ -80,12 +79,13 @@ async function readUsers({ pool, metadata }: UserSectionParts, only?: string): P
   const people = records.filter(({ name, project }) => project === undefined && isUserName(name))
   return people.map((user) => {
     const provided = external.get(user.name)?.groups.flat() ?? []
-    return extended(userJson(user), {
+    return {
+      ...userJson(user),
       groups: user.groups.filter((group) => !provided.includes(group)).sort(),
       identities: external.get(user.name)?.linked ?? [],
       provided_groups: provided,
       has_password: withPassword.has(user.name),
-    })
+    }
   })
 }
 

@@ -14,7 +14,6 @@ import type { Format } from '../../../protocol/format/format.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
-import { extended } from '../../../protocol/runtime/extended.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { LoggedChange } from '../../database/log/entries.js'
@@ -145,7 +144,7 @@ export class Holdings {
     const { package: name, version, meta } = recorded
     const { grammar } = this.#format
     const shown = grammar?.release?.(name) ?? { package: name, version: grammar?.version?.(meta) ?? version }
-    const subject = extended(subjectOf(this.#format, extended(shown, { meta })), { shown, path })
+    const subject = { ...subjectOf(this.#format, { ...shown, meta }), shown, path }
     return { scope: this.#record.scope, package: name, version, subject, findings: {} }
   }
 

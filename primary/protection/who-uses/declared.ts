@@ -15,7 +15,6 @@ import type { SingleRepository } from '../../../protocol/format/repository.js'
 import { canonicalName } from '../../../protocol/registry/advisories/affects.js'
 import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
-import { extended } from '../../../protocol/runtime/extended.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { readLockFile } from '../../fleet/lock-file.reader.js'
 import { versionFiles } from '../../packages/repositories/version-files.js'
@@ -91,7 +90,7 @@ function rowsOf(
         kind: 'needs',
         key: packageKey(format.name, canonicalName(format, name)),
         wanted: range,
-        details: extended(owner, { place: kind }),
+        details: { ...owner, place: kind },
         ...key,
       }),
     ),

@@ -24,7 +24,6 @@ import {
 } from '../../registry/access/refusal.js'
 import { publishMemberOf } from '../../registry/kinds/nested.js'
 import { RegistryError } from '../../runtime/errors.js'
-import { extended } from '../../runtime/extended.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { AccessRequirement } from './access-requirement.js'
 import type { ApiEndpoint, UntypedCall } from './endpoint.js'
@@ -116,7 +115,7 @@ async function run(
   }
   await record('ok')
   const { epoch, number } = options.metadata.head
-  return extended(reply, { headers: extended(reply.headers, { [POSITION_HEADER]: `${epoch}.${number}` }) })
+  return { ...reply, headers: { ...reply.headers, [POSITION_HEADER]: `${epoch}.${number}` } }
 }
 
 async function answer(

@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { RegistryError } from '../../runtime/errors.js'
-import { extended } from '../../runtime/extended.js'
 
 type FormerFields<T, N> = { [K in keyof N & keyof T as N[K] & string]?: T[K] }
 type FormerSchemas<S extends z.ZodRawShape, N> = { [K in keyof N & keyof S as N[K] & string]: z.ZodOptional<S[K]> }
@@ -38,7 +37,7 @@ export function withFormerFields<T extends object, N extends Record<string, stri
   reply: T,
 ): T & FormerFields<T, N> {
   const former = Object.entries(reply).flatMap(([field, value]) => (names[field] ? [[names[field], value]] : []))
-  return extended(reply, Object.fromEntries(former))
+  return { ...reply, ...Object.fromEntries(former) }
 }
 
 /**
@@ -58,7 +57,7 @@ export function withFormerFieldsAsRead<T extends object, N extends Record<string
   document: T,
 ): T & FormerFields<T, N> & { as_read: Record<string, unknown> } {
   const renamed = Object.entries(document).filter(([field]) => names[field])
-  return extended(withFormerFields(names, document), { as_read: Object.fromEntries(renamed) })
+  return { ...withFormerFields(names, document), as_read: Object.fromEntries(renamed) }
 }
 
 /** Leaves one name of each field: the one that the client edited. Throws `invalid` if that cannot be told and the values differ. */

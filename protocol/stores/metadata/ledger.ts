@@ -25,7 +25,6 @@
 import type { Change, ImportOrigin, LeasedProposal, Position, Step } from '../../contract/records/changes.js'
 import type { VersionKey } from '../../contract/records/packages.js'
 import type { TokenRecord } from '../../contract/records/people.js'
-import { extended } from '../../runtime/extended.js'
 
 export interface Proposal {
   scope: string
@@ -79,8 +78,8 @@ export interface GroupLedger {
 
 /** A step as the log records it. `now` is used unless a node accepted the step earlier under a lease. */
 export function changeOf(step: Step, { scope, by, returned, imported }: Proposal, now: string): Change {
-  if (imported) return extended(step, { scope, at: now, by, imported })
-  if (!returned) return extended(step, { scope, at: now, by })
+  if (imported) return { ...step, scope, at: now, by, imported }
+  if (!returned) return { ...step, scope, at: now, by }
   const { id, number, at } = returned
-  return extended(step, { scope, at, by, lease: { id, number } })
+  return { ...step, scope, at, by, lease: { id, number } }
 }

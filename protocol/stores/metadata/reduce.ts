@@ -320,8 +320,7 @@ class Reduction {
       modified: at,
       meta: '',
     }
-    // Object.assign is faster than a spread: see runtime/extended.ts.
-    this.#put(key, Object.assign({}, before, edit(before), { last: this.#number, modified: at }))
+    this.#put(key, { ...before, ...edit(before), last: this.#number, modified: at })
   }
 
   #refuseUnlessRedeploy(sentence: string, code = 'conflict'): void {

@@ -2,8 +2,7 @@
  * The spans of one process: one for each sampled request that it answers, and below it one for each call that it makes meanwhile. Work
  * that several requests share, such as a batch of the ledger or the transfer of a blob, is counted for the request that began it.
  *
- * Calls find their request by AsyncLocalStorage. Before Node 24 that slows down every promise of the process, so it is enabled only while a
- * sampled request is waiting for something.
+ * Calls find their request by AsyncLocalStorage. It is enabled only while a sampled request is waiting for something.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import {
