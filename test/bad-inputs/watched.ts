@@ -23,7 +23,8 @@ export interface Watched {
   close(): Promise<void>
 }
 
-const GROWTH_BYTES = 128 * 1024 * 1024
+/** V8's young generation alone takes about 60 MiB of this under load. */
+const GROWTH_BYTES = 160 * 1024 * 1024
 /** Connections that clients keep open, and files that are kept open for them. */
 const GROWTH_DESCRIPTORS = 200
 

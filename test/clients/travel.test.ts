@@ -218,7 +218,7 @@ describe('laptops in two offices', () => {
     await cp(join(packageRoot(), '.build/clients/maven-plugins'), join(laptop.home, '.m2/repository'), {
       recursive: true,
     })
-    await succeeds(mvn, ['-B', '-llr', 'org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy'], withJava(laptop))
+    await succeeds(mvn, ['-B', 'org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy'], withJava(laptop))
   })
 
   const gradle = program('gradle')
