@@ -139,7 +139,7 @@ describe('a faulty directory server', () => {
     for (const part of [
       (asked: Asked) => Buffer.concat([group(asked), result(asked, 4)]),
       (asked: Asked) => Buffer.concat([group(asked), result(asked, 3)]),
-      // An empty page, followed by more pages.
+      // Empty pages without an end.
       (asked: Asked) => result(asked, 0, nextPage('more')),
     ])
       await served(

@@ -30,6 +30,8 @@ const REFERRAL = 10
 /** Result codes for time, size and administrative limits. */
 const PARTIAL = new Set([3, 4, 11])
 const MAX_ENTRIES = 5000
+/** A server may send an empty page before further ones, but a faulty one would do so forever. */
+const MAX_EMPTY_PAGES = 100
 
 export class DirectoryConnection {
   readonly #client: Client
@@ -85,17 +87,17 @@ export class DirectoryConnection {
       ...(limit === undefined ? { paged: { pageSize: this.#pageSize } } : { sizeLimit: limit }),
     }
     const found: Entry[] = []
+    let emptyPages = 0
     try {
       if (limit !== undefined) return (await this.#client.search(base, options)).searchEntries
       for await (const { searchEntries } of this.#client.searchPaginated(base, options)) {
         found.push(...searchEntries)
-        if (found.length > MAX_ENTRIES) throw this.#partial()
+        if (searchEntries.length === 0) emptyPages++
+        if (found.length > MAX_ENTRIES || emptyPages > MAX_EMPTY_PAGES) throw this.#partial()
       }
     } catch (error) {
       throw this.#explained(error, base)
     }
-    // The library mistakes an empty page for the last one.
-    if (this.#messages.hasMore) throw this.#partial()
     return found
   }
 

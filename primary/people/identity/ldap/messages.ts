@@ -5,7 +5,6 @@
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { BerReader, PagedResultsControl, SearchResponse } from 'ldapts'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
 
 interface Element {
@@ -18,14 +17,12 @@ interface Element {
 const MAX_MESSAGE_BYTES = 1024 * 1024
 const MAX_BYTES = 256 * 1024 * 1024
 const [INTEGER, OCTETS, ENUMERATED, SEQUENCE, SET] = [0x02, 0x04, 0x0a, 0x30, 0x31]
-const [ENTRY, DONE, REFERENCE, CONTROLS] = [0x64, 0x65, 0x73, 0xa0]
+const [ENTRY, REFERENCE, CONTROLS] = [0x64, 0x73, 0xa0]
 
 /** Stands in for a connected socket. */
 export class LdapMessages extends Duplex {
   readonly connecting = false
   readonly readyState = 'open'
-  /** Whether the last search has further pages that were not requested. */
-  hasMore = false
   readonly #socket: Socket
   readonly #host: string
   #held: Buffer = Buffer.alloc(0)
@@ -58,7 +55,7 @@ export class LdapMessages extends Duplex {
       if (this.#bytes > MAX_BYTES) throw new RangeError('more than it may send')
       for (let end = messageEnd(this.#held); end !== undefined; end = messageEnd(this.#held)) {
         const message = this.#held.subarray(0, end)
-        if (checkMessage(message) === DONE) this.hasMore = hasCookie(message)
+        checkMessage(message)
         this.#held = this.#held.subarray(end)
         this.push(message)
       }
@@ -134,17 +131,4 @@ function headerAt(bytes: Buffer, at: number): Element | undefined {
   if (size < 1 || size > 4) throw new RangeError('a length that cannot be read')
   const start = at + 2 + size
   return start > bytes.length ? undefined : { tag, start, end: start + bytes.readUIntBE(at + 2, size) }
-}
-
-/** Whether there is another page (RFC 2696). */
-function hasCookie(message: Buffer): boolean {
-  const reader = new BerReader(message)
-  reader.readSequence()
-  reader.readInt()
-  reader.readSequence()
-  const response = new SearchResponse({ messageId: 0 })
-  response.parse(reader, [])
-  return (response.controls ?? []).some(
-    (control) => control instanceof PagedResultsControl && (control.value?.cookie?.length ?? 0) > 0,
-  )
 }
