@@ -20,7 +20,7 @@ import { freePortOfUp } from '../support/ports.js'
 
 const RELEASE = '015cd06a'
 const SOURCES = ['package.json', 'migrations', 'protocol', 'primary', 'node', 'formats', 'admin', 'deploy']
-/** That release imports these packages, which are no dependencies today. It calls them only for traces, and beyond the loopback address. */
+/** The earlier release imports these packages, which are no dependencies today. It calls them only for traces, and beyond the loopback address. */
 const UNUSED_IMPORTS = {
   'node/node_modules/@libp2p/mdns': ['mdns'],
   'protocol/node_modules/@opentelemetry/sdk-trace-base': [
