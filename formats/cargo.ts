@@ -39,7 +39,7 @@ export const cargo: Format = {
   hashes: [],
   ownPath,
   routes: [
-    read('/config.json', readConfig),
+    read('/config.json', readConfig, { lists: true }),
     read('/1/:crate', readIndex, { ...OF_CRATE, params: NAME }),
     read('/2/:crate', readIndex, { ...OF_CRATE, params: NAME }),
     read('/3/:first/:crate', readIndex, { ...OF_CRATE, params: NAME }),

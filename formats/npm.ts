@@ -59,8 +59,8 @@ export const npm: Format = {
   ],
   ownPath,
   routes: [
-    read('/-/ping', ok),
-    read('/-/whoami', whoami),
+    read('/-/ping', ok, { lists: true }),
+    read('/-/whoami', whoami, { lists: true }),
     read('/-/v1/search', search, { ...OF_UPSTREAMS, lists: true }),
     write('DELETE', '/-/user/token/:token', logout, OWN_ACCOUNT),
     read('/-/user/:user/package', readUserPackages),

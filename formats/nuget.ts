@@ -65,7 +65,7 @@ export const nuget: Format = {
   hashes: ['sha512'],
   ownPath,
   routes: [
-    read('/v3/index.json', readServiceIndex),
+    read('/v3/index.json', readServiceIndex, { lists: true }),
     read('/index.json', readServiceIndex),
     read('/v3/package/:id/index.json', readVersions, OF_PACKAGE),
     read('/v3/package/:id/:version/:part', readPart, { ...OF_PACKAGE, params: { part: /icon|readme/ } }),

@@ -2,13 +2,8 @@
 import { join } from 'node:path'
 import { parse as parseToml } from 'smol-toml'
 import { z } from 'zod'
-import {
-  ABSENT,
-  type AskClient,
-  type CheckedProject,
-  type ClientSource,
-  type UserMachine,
-} from '../../protocol/format/client-setup.js'
+import { ABSENT } from '../../protocol/format/absent-name.js'
+import type { AskClient, CheckedProject, ClientSource, UserMachine } from '../../protocol/format/client-setup.js'
 import { DEFAULT_SOURCE, registryName } from './registry-name.js'
 
 const registriesSchema = z
@@ -50,9 +45,7 @@ export async function cargoSources(
     const name = Object.keys(registries).find((one) => indexOf(one) === index)
     const token = name && (variable(name, 'TOKEN') ?? credentials[name]?.token ?? registries[name]?.token)
     const args = ['search', '--limit=1', name ? `--registry=${name}` : `--index=${index}`, ABSENT]
-    // Many upstreams have no search, and a node that is cut off cannot ask one. Without https, a 503 might be a proxy's.
-    const tolerated = address.startsWith('https:') ? /offers no search|\(status 503 / : /offers no search/
-    const trial = { args, tolerated, variables: { RUSTUP_AUTO_INSTALL: '0', CARGO_NET_RETRY: '0' } }
+    const trial = { args, variables: { RUSTUP_AUTO_INSTALL: '0', CARGO_NET_RETRY: '0' } }
     return { address, authorization: token && `Bearer ${token.replace(/^Bearer /, '')}`, trial }
   }
 

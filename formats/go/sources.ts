@@ -1,5 +1,6 @@
 /** Asks the go command for its sources. */
-import { ABSENT, type AskClient, type ClientSource, SCRATCH } from '../../protocol/format/client-setup.js'
+import { ABSENT } from '../../protocol/format/absent-name.js'
+import { type AskClient, type ClientSource, SCRATCH } from '../../protocol/format/client-setup.js'
 
 export async function goSources(ask: AskClient): Promise<ClientSource[]> {
   const answer = await ask(['env', 'GOPROXY', 'GONOPROXY'], { variables: { GOTOOLCHAIN: 'local' } })
@@ -11,8 +12,8 @@ export async function goSources(ask: AskClient): Promise<ClientSource[]> {
 }
 
 function tried(address: string): ClientSource {
-  // In an empty folder, the dependencies of the project are not loaded. A node that is cut off cannot tell that a module is absent.
+  // In an empty folder, the dependencies of the project are not loaded.
   const args = ['-C', SCRATCH, 'list', '-m', `${ABSENT}.invalid/m@v0.0.0`]
   const variables = { GOTOOLCHAIN: 'local', GOPROXY: address, GONOPROXY: 'none', GOFLAGS: '-mod=mod', GOWORK: 'off' }
-  return { address, trial: { args, variables, absent: address.startsWith('https:') ? /: (?:404|503) / : /: 404 / } }
+  return { address, trial: { args, variables, absent: /: 404 / } }
 }

@@ -1,7 +1,7 @@
-/** Asks Maven and Gradle for their sources. In a trial, they resolve an artifact that does not exist, in a project of their own. */
+/** Asks Maven and Gradle for their sources. In a trial, they resolve an artifact that does not exist. */
 import { join } from 'node:path'
+import { ABSENT } from '../../protocol/format/absent-name.js'
 import {
-  ABSENT,
   type AskClient,
   basicAuthorization,
   type ClientSource,
@@ -31,14 +31,17 @@ export async function mavenSources(ask: AskClient, machine: UserMachine): Promis
   const goal = ['--batch-mode', '--non-recursive', `${ARTIFACT}:goal`]
   const output = await ask(['--offline', ...goal], { mayFail: true })
   const named = [...output.matchAll(/Cannot access ([^\s(]+) \(([^\s()]+)\) in offline mode/g)]
+  // Maven first loads the project. It reads parents that it already has from the tail, and writes nothing there.
+  const stores = [`-Dmaven.repo.local=${SCRATCH}`, `-Dmaven.repo.local.tail=${join(machine.home, '.m2', 'repository')}`]
+  // With this filter, Maven 3.10 would ask for the list of the upstream's groups, and then for nothing else.
+  const args = ['--update-snapshots', '-Daether.remoteRepositoryFilter.prefixes=false', ...stores, ...goal]
   return named.map(([, id = '', address = '']) => {
     // The same goal asks all repositories, of which some may lie outside the fleet.
     const isAlone = named.every((other) => other[2] === address)
-    const args = ['--update-snapshots', `-Dmaven.repo.local=${SCRATCH}`, ...goal]
     return {
       address,
       authorization: serverLogIn(id, machine),
-      trial: isAlone ? { args, absent: absentAt(address, 'Could not find artifact') } : undefined,
+      trial: isAlone ? { args, absent: /Could not find artifact/ } : undefined,
     }
   })
 }
@@ -88,11 +91,6 @@ function gradleTrial(address: string, logIn: string): ClientTrial {
     args: [...GRADLE, '--project-dir', SCRATCH, 'help'],
     files: { 'settings.gradle': '', 'build.gradle': GRADLE_TRIAL },
     variables: { CAIRN_TRIAL_URL: address, CAIRN_TRIAL_LOGIN: logIn },
-    absent: absentAt(address, 'Could not find invalid'),
+    absent: /Could not find invalid/,
   }
-}
-
-/** A node that is cut off cannot tell that an artifact is absent. Without https, its 503 might be a proxy's. */
-function absentAt(address: string, words: string): RegExp {
-  return new RegExp(address.startsWith('https:') ? `${words}|status(?: code)?:? 503` : words)
 }

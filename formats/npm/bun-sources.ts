@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { parse as parseToml } from 'smol-toml'
 import { z } from 'zod'
+import { ABSENT } from '../../protocol/format/absent-name.js'
 import {
-  ABSENT,
   type AskClient,
   basicAuthorization,
   type CheckedProject,

@@ -1,15 +1,15 @@
 /** Asks Yarn for its sources. Yarn 1 and later versions have nothing in common here. */
 import { join } from 'node:path'
 import { z } from 'zod'
+import { ABSENT } from '../../protocol/format/absent-name.js'
 import {
-  ABSENT,
   type AskClient,
   type CheckedProject,
   type ClientSource,
   SCRATCH,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
-import { authorizationAt } from './npmrc.js'
+import { authorizationAt, projectFolders } from './npmrc.js'
 import { lockedSources, QUIET, registriesIn, settingsSchema } from './sources.js'
 import { keyAt } from './travel.js'
 
@@ -29,7 +29,7 @@ export async function yarnSources(
 ): Promise<ClientSource[]> {
   return (await ask(['--version'], QUIET)).startsWith('1.')
     ? oldYarnSources(ask, machine, project)
-    : newYarnSources(ask)
+    : newYarnSources(ask, machine, project)
 }
 
 async function oldYarnSources(ask: AskClient, machine: UserMachine, project: CheckedProject): Promise<ClientSource[]> {
@@ -75,7 +75,7 @@ export function absentTarball(address: string): string {
   return `${address.replace(/\/$/, '')}/-/${ABSENT}/-/-/absent.tgz`
 }
 
-async function newYarnSources(ask: AskClient): Promise<ClientSource[]> {
+async function newYarnSources(ask: AskClient, machine: UserMachine, project: CheckedProject): Promise<ClientSource[]> {
   // Yarn prints the word undefined for an empty map.
   const get = async (name: string): Promise<unknown> =>
     JSON.parse((await ask(['config', 'get', name, '--json', '--no-redacted'], QUIET)).replace(/^undefined/, '{}'))
@@ -84,6 +84,10 @@ async function newYarnSources(ask: AskClient): Promise<ClientSource[]> {
   const scopes = scopesSchema.parse(await get('npmScopes'))
   const registries = registriesSchema.parse(await get('npmRegistries'))
   const named = Object.entries(scopes).map(([name, { npmRegistryServer }]) => [`@${name}:registry`, npmRegistryServer])
+  // `yarn npm info` runs only in a project.
+  const isProject = projectFolders(project.folder, machine).some((one) => machine.exists(join(one, 'package.json')))
+  const info = [...(isProject ? [] : ['--cwd', SCRATCH]), 'npm', 'info']
+  const files = { 'package.json': '{}', 'yarn.lock': '' }
   return registriesIn({ registry: general.npmRegistryServer, ...Object.fromEntries(named) }).map((source) => {
     const [url, scope] = [source.address.replace(/\/$/, ''), source.scope?.slice(1)]
     const ofScope = scopes[scope ?? '']
@@ -96,7 +100,7 @@ async function newYarnSources(ask: AskClient): Promise<ClientSource[]> {
     const variables = { ...QUIET.variables, YARN_HTTP_RETRY: '0', YARN_HTTP_TIMEOUT: '20000' }
     const trial = authorization
       ? { args: ['npm', 'whoami', ...(scope ? ['--scope', scope] : [])], variables }
-      : { args: ['npm', 'info', scope ? `@${scope}/${ABSENT}` : ABSENT], variables, absent: /Response Code\W+404/ }
+      : { args: [...info, scope ? `@${scope}/${ABSENT}` : ABSENT], files, variables, absent: /Response Code\W+404/ }
     return { ...source, authorization, trial }
   })
 }

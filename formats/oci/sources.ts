@@ -1,15 +1,15 @@
 /** Asks Docker and Podman for their mirrors, and reads their log-ins. The name of each image decides where it comes from, so the node counts, too. */
 import { join } from 'node:path'
 import { z } from 'zod'
-import {
-  ABSENT,
-  type AskClient,
-  type CheckedProject,
-  type ClientSource,
-  type UserMachine,
-} from '../../protocol/format/client-setup.js'
+import { ABSENT } from '../../protocol/format/absent-name.js'
+import type { AskClient, CheckedProject, ClientSource, UserMachine } from '../../protocol/format/client-setup.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
+
+/** The name leads to no repository, or to the one that has the root of the host. */
+const NOT_FOUND = /(?:name|manifest) unknown|no repository|absent:0:? not found/
+/** Only a user learns that a repository does not exist. */
+const HIDDEN = /unauthorized|authentication required|access denied/
 
 const mirroredSchema = z.object({ Mirrors: z.array(z.object({ Location: z.string(), Insecure: z.boolean() })) })
 const authFileSchema = z.object({
@@ -76,11 +76,7 @@ function tried(
     const place = source.address.replace(/^https?:\/\//, '').replace(/\/$/, '')
     const [host = ''] = place.split('/')
     const authorization = logInAt([place, host], authFiles, machine)
-    // Only a user learns that a repository does not exist.
-    const absent =
-      authorization === null
-        ? /unauthorized|authentication required|access denied/
-        : /name unknown|no repository|absent:0:? not found/
+    const absent = authorization === null ? new RegExp(`${NOT_FOUND.source}|${HIDDEN.source}`) : NOT_FOUND
     return { ...source, authorization, trial: { args: pulling(`${host}/${ABSENT}/absent:0`), absent } }
   })
 }

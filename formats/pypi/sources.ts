@@ -1,7 +1,7 @@
 /** Asks pip and uv for their sources. In a trial, they ask for a path that no route has, so no upstream is asked. */
 import { join } from 'node:path'
+import { ABSENT } from '../../protocol/format/absent-name.js'
 import {
-  ABSENT,
   type AskClient,
   authorizationIn,
   type CheckedProject,

@@ -5,6 +5,7 @@
  * package exists.
  */
 
+import { isOfTrial } from '../../protocol/format/absent-name.js'
 import type { ClientMatch, ClientSearch } from '../../protocol/format/client-search.js'
 import type { AskUpstream } from '../../protocol/format/consult.js'
 import type { RouteCall } from '../../protocol/format/route.js'
@@ -38,6 +39,7 @@ export async function searchFor<T>(
   call: RouteCall<unknown>,
   { names: words, skip, take, describe, askUpstream, nameOf, ...search }: MergedSearch<T>,
 ): Promise<{ here: T[]; elsewhere: JsonObject[]; total: number }> {
+  if (words.some(isOfTrial)) return { here: [], elsewhere: [], total: 0 }
   const { found, total } = await call.search(search)
   const spelled = new Set([...words, ...words.flatMap(namesIn)])
   // A name may have been published with capital letters.

@@ -127,14 +127,9 @@ export interface ClientTrust {
 /** A command with which the client makes one request to a source, and to no other server. It is run only for addresses of the fleet. */
 export interface ClientTrial extends Omit<ClientQuestion, 'mayFail'> {
   args: string[]
-  /** The command asks for something that does not exist, and the client reports the registry's answer like this. Default: it succeeds. */
+  /** The command asks for the name in absent-name.ts, and the client reports the registry's answer like this. Default: it succeeds. */
   absent?: RegExp
-  /** The command should succeed, but this error also shows that the node has accepted the client. */
-  tolerated?: RegExp
 }
-
-/** A name for trials, which no package should have. */
-export const ABSENT = 'cairn-connect-check'
 
 /** The folder in which the check runs. */
 export interface CheckedProject {

@@ -150,7 +150,10 @@ export interface FormatRoute {
   readonly checksAccess?: boolean | undefined
   /** The reply concerns the whole repository: the client needs access to every path in it. */
   readonly whole?: boolean | undefined
-  /** A list whose handler checks access to each entry (`call.may`). Allowed for everybody who may read anything in the repository. */
+  /**
+   * Allowed for everybody who may read anything in the repository: a list whose handler checks access to each entry (`call.may`), or a
+   * document that names no package, such as the one with which a client begins.
+   */
   readonly lists?: boolean | undefined
   /**
    * If the repository has upstreams, a node forwards the request to the primary. A node that is cut off answers from the data it holds, or

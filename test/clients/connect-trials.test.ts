@@ -1,8 +1,5 @@
 /** In a trial of `cairn connect --check`, each real client shows whether it trusts the node's certificate, and whether its proxy leads there. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { after, before, describe, it } from 'node:test'
 import { checkedProject, readSettings } from '../../deploy/connect/check/project.js'
 import { trialVerdict } from '../../deploy/connect/check/trial.js'
@@ -74,23 +71,6 @@ describe('the request of a client in a check', () => {
     const [source] = await sources(ask, machine, checkedProject(cwd, { sites: [site], connected: site }))
     return trialVerdict(source?.trial ?? assert.fail('There is no trial'), ask)
   }
-
-  const cargo = program('cargo')
-  it('Cargo passes although the upstream has no search', missing(cargo), async (t) => {
-    const upstream = createServer((_, reply) => reply.end('{"dl":"https://files.invalid"}')).listen(0, '127.0.0.1')
-    t.after(() => upstream.close().closeAllConnections())
-    await once(upstream, 'listening')
-    const upstream_url = `http://127.0.0.1:${(upstream.address() as AddressInfo).port}/`
-    await offices.fleet.stopPrimary()
-    await offices.fleet.startPrimary({ upstreamAllow: ['127.0.0.1'] })
-    await offices.fleet.api('POST', '/api/v1/repositories', {
-      key: 'up-all',
-      format: 'cargo',
-      repo_type: 'remote',
-      upstream_url,
-    })
-    assert.equal(await verdict('cargo', 'up', cargo, offices.fleet.primaryUrl, { no_proxy: '127.0.0.1' }), undefined)
-  })
 
   for (const [name, format, client] of CLIENTS) {
     it(`${client.name} does not trust an unknown authority`, missing(client), async () => {

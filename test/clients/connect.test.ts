@@ -1,8 +1,12 @@
 /** Real clients install from private repositories with nothing but the settings of `cairn connect`, and tell its check what they use. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { chmod } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { basicAuthorization } from '../../protocol/format/client-setup.js'
 import { connectAt, writeFiles } from '../deploy/connect/laptop.js'
 import { publishBody } from '../support/crate.js'
 import { type TestFleet, testFleet } from '../support/fleet.js'
@@ -33,6 +37,7 @@ interface ConnectedClient {
   override?: { files?: Record<string, string>; variables?: Record<string, string> }
 }
 
+const FORMATS = ['npm', 'pypi', 'go', 'cargo', 'maven', 'oci']
 const OTHER = 'https://other.invalid/'
 const ARTIFACT = '<groupId>test</groupId><artifactId>hello</artifactId><version>1</version>'
 const pom = (content: string) =>
@@ -104,9 +109,9 @@ describe('clients after cairn connect', () => {
   let closedPort: number
 
   before(async () => {
-    fleet = await testFleet({ nodes: 1 })
+    fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
     closedPort = await freePort()
-    for (const format of ['npm', 'pypi', 'go', 'cargo', 'maven', 'oci']) {
+    for (const format of FORMATS) {
       const fields = { format, is_public: format === 'go' }
       await fleet.api('POST', '/api/v1/repositories', { ...fields, key: `${format}-local`, repo_type: 'local' })
       await fleet.api('POST', '/api/v1/repositories', {
@@ -140,33 +145,40 @@ describe('clients after cairn connect', () => {
     return made as { id: string; value: string }
   }
 
-  for (const { name, client, project, install, locked, override } of CLIENTS)
+  /** A machine with only this client, and a way to run `cairn connect` in a project there. */
+  async function laptop({ name, client, project }: ConnectedClient, token: string | undefined) {
+    const home = await newHome(fleet.dir)
+    const cwd = await newHome(fleet.dir)
+    await writeFiles(cwd, project ?? {})
+    await writeFiles(home, { [`bin/${name}`]: `#!/bin/sh\nexec '${client.command?.join("' '")}' "$@"\n` })
+    await chmod(join(home, 'bin', name), 0o755)
+    const java = [...JAVA_OPTIONS, `-Duser.home=${home}`].join(' ')
+    const variables = {
+      // Podman would be asked in the place of skopeo.
+      PATH: name === 'skopeo' ? `${home}/bin` : `${home}/bin:${process.env.PATH}`,
+      // A client that falls back to its public registry fails at once.
+      HTTPS_PROXY: `http://127.0.0.1:${closedPort}`,
+      NO_PROXY: '127.0.0.1',
+      MAVEN_OPTS: java,
+      GRADLE_OPTS: java,
+      GOSUMDB: 'off',
+      GOFLAGS: '-modcacherw',
+      YARN_NPM_MINIMAL_AGE_GATE: '0',
+      YARN_ENABLE_TELEMETRY: '0',
+    }
+    const cairn = (args: string[], more: object = {}) =>
+      connectAt(home, args, {
+        folder: cwd,
+        environment: { ...environment(home), ...variables, ...(token && { CAIRN_TOKEN: token }), ...more },
+      })
+    return { home, cwd, variables, cairn }
+  }
+
+  for (const one of CLIENTS) {
+    const { name, client, install, locked, override } = one
     it(`${client.name} uses the node, and the check reports what it says`, missing(client), async () => {
-      const home = await newHome(fleet.dir)
-      const cwd = await newHome(fleet.dir)
       const { id, value: token } = await newToken()
-      await writeFiles(cwd, project ?? {})
-      await writeFiles(home, { [`bin/${name}`]: `#!/bin/sh\nexec '${client.command?.join("' '")}' "$@"\n` })
-      await chmod(join(home, 'bin', name), 0o755)
-      const java = [...JAVA_OPTIONS, `-Duser.home=${home}`].join(' ')
-      const variables = {
-        // Podman would be asked in the place of skopeo.
-        PATH: name === 'skopeo' ? `${home}/bin` : `${home}/bin:${process.env.PATH}`,
-        // A client that falls back to its public registry fails at once.
-        HTTPS_PROXY: `http://127.0.0.1:${closedPort}`,
-        NO_PROXY: '127.0.0.1',
-        MAVEN_OPTS: java,
-        GRADLE_OPTS: java,
-        GOSUMDB: 'off',
-        GOFLAGS: '-modcacherw',
-        YARN_NPM_MINIMAL_AGE_GATE: '0',
-        YARN_ENABLE_TELEMETRY: '0',
-      }
-      const cairn = (args: string[], more: object = {}) =>
-        connectAt(home, args, {
-          folder: cwd,
-          environment: { ...environment(home), ...variables, CAIRN_TOKEN: token, ...more },
-        })
+      const { home, cwd, variables, cairn } = await laptop(one, token)
       const connected = await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', name])
       assert.equal(connected.code, 0, connected.output)
       const checked = await cairn(['--check'])
@@ -192,6 +204,7 @@ describe('clients after cairn connect', () => {
       assert.match(output, /other\.invalid\S* +elsewhere/)
       assert.equal(code, 8)
     })
+  }
 
   const skopeo = program('skopeo')
   it("skopeo is logged in at the node with Podman's files", missing(skopeo), async () => {
@@ -204,5 +217,92 @@ describe('clients after cairn connect', () => {
       await succeeds(skopeo, ['login', '--get-login', new URL(fleet.nodeUrls[0] ?? '').host], options),
       'token\n',
     )
+  })
+
+  describe('for a user who may read only one package', () => {
+    let token: string
+    before(async () => {
+      const [username, password] = ['guest', 'the password of a guest, 2027']
+      await fleet.api('POST', '/api/v1/users', { username, password, email: 'guest@example.test' })
+      for (const format of FORMATS) {
+        const path = { go: 'hello.test/m', maven: 'test/hello' }[format] ?? 'hello'
+        await fleet.api('POST', '/api/v1/grants', {
+          user: username,
+          repository: `${format}-*`,
+          actions: ['read'],
+          path,
+        })
+      }
+      const made = await fetch(`${fleet.primaryUrl}/api/v1/auth/tokens`, {
+        method: 'POST',
+        body: JSON.stringify({ name: 'laptop', scopes: ['read'] }),
+        headers: { authorization: basicAuthorization(username, password), 'content-type': 'application/json' },
+      })
+      token = ((await made.json()) as { value: string }).value
+      await fleet.settled()
+    })
+
+    for (const one of CLIENTS)
+      it(`${one.client.name} installs that package, and passes the check`, missing(one.client), async () => {
+        const { cairn, ...options } = await laptop(one, token)
+        const connected = await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', one.name])
+        assert.equal(connected.code, 0, connected.output)
+        if (one.install) await succeeds(one.client, one.install.split(' '), options)
+        const checked = await cairn(['--check'])
+        assert.equal(checked.code, 0, checked.output)
+      })
+  })
+
+  describe('with mirrors whose upstream fails', () => {
+    const asked: string[] = []
+    const upstream = createServer(({ url = '' }, reply) => {
+      asked.push(url)
+      // Maven asks only for groups that this file lists.
+      if (url.endsWith('/.meta/prefixes.txt')) reply.end('## repository-prefixes/2.0\n/org\n')
+      else reply.writeHead(400).end()
+    })
+    let node: string
+
+    before(async () => {
+      await once(upstream.listen(0, '127.0.0.1'), 'listening')
+      const upstream_url = `http://127.0.0.1:${(upstream.address() as AddressInfo).port}/`
+      for (const format of FORMATS) {
+        await fleet.api('DELETE', `/api/v1/repositories/${format}-all`)
+        const mirror = { key: `${format}-up`, format, repo_type: 'remote', is_public: true, upstream_url }
+        // A mirror for Docker has the root of the host, so it gets all names of images.
+        await fleet.api('POST', '/api/v1/repositories', { ...mirror, ...(format === 'oci' && { hosts: ['*'] }) })
+      }
+      await fleet.settled()
+      node = fleet.nodeUrls[0] ?? ''
+    })
+    after(() => upstream.close().closeAllConnections())
+
+    async function passesCheck(one: ConnectedClient, token: string | undefined): Promise<void> {
+      const { cairn } = await laptop({ ...one, project: {} }, token)
+      const connected = await cairn([
+        '--url',
+        node,
+        '--client',
+        one.name,
+        ...(token ? ['--node', 'node-1'] : ['--anonymous']),
+      ])
+      assert.equal(connected.code, 0, connected.output)
+      asked.length = 0
+      const { code, output } = await cairn(['--check'])
+      assert.deepEqual({ code, asked }, { code: 0, asked: [] }, output)
+    }
+
+    for (const one of CLIENTS)
+      it(`${one.client.name} passes the check, which asks no upstream`, missing(one.client), async () =>
+        passesCheck(one, (await newToken()).value),
+      )
+
+    describe('at a node that is cut off', () => {
+      before(() => fleet.stopPrimary())
+      for (const one of CLIENTS)
+        it(`${one.client.name} passes the check without a log-in`, missing(one.client), () =>
+          passesCheck(one, undefined),
+        )
+    })
   })
 })

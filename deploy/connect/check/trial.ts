@@ -2,6 +2,7 @@
  * Lets a client make one request. Only that shows whether it trusts the certificate and has the proxy that it needs, because each client
  * has settings of its own for both. Its output is classified and never shown, since it may quote a token.
  */
+import { ABSENT } from '../../../protocol/format/absent-name.js'
 import type { AskClient, ClientTrial } from '../../../protocol/format/client-setup.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { RECONNECT } from './access.js'
@@ -16,18 +17,20 @@ const FAILURES: readonly [RegExp, detail: string][] = [
     /CERT_|_CERT\b|UnknownIssuer|PKIX|x509|self.signed|SSL certificate|(?:peer|issuer|first|valid|verify) certificate|certificate (?:verif|path)/i,
     "It does not trust the node's certificate; name the authority in the client's own settings",
   ],
-  [/\bE?407\b|proxy ?(?:error|connect|authentication)|tunnel/i, WRONG_PROXY],
+  [/(?<![\w.])E?407\b|proxy ?(?:error|connect|authentication)|tunnel/i, WRONG_PROXY],
   [/HTTP response to HTTPS client/, 'It insists on https, which the node lacks'],
-  [/\bE?40[13]\b|unauthorized|token rejected|no token found|invalid authentication/i, REFUSED],
+  [/(?<![\w.])E?40[13]\b|unauthorized|token rejected|no token found|invalid authentication/i, REFUSED],
   [
     /\bE(?:CONN|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH)|connection ?(?:refused|reset|closed|error)|(?:could not|couldn't|failed to|unable to) (?:connect|resolve (?:host|proxy))|timed out|timeout|no such host|dns error|unknown ?host|name or service|name resolution|unreachable|network connection/i,
     'It cannot reach the node, although this command can; compare its proxy settings with HTTPS_PROXY and NO_PROXY',
   ],
 ]
+/** The digits of a duration or a version, as in `0.502 s`, are no status. */
+const SERVER_ERROR = /(?<![\w.])E?(50[0234])\b/
 
 /** Returns undefined if the node has answered the client as it should. */
 export async function trialVerdict(
-  { args, absent, tolerated, ...question }: ClientTrial,
+  { args, absent, ...question }: ClientTrial,
   ask: AskClient,
   whyRefused?: string,
 ): Promise<SourceVerdict | undefined> {
@@ -41,16 +44,21 @@ export async function trialVerdict(
     )
       return undefined
     const output = await ask(args, { ...question, mayFail: true })
-    if (absent?.test(output) || tolerated?.test(output)) return undefined
-    const [, detail] = FAILURES.find(([pattern]) => pattern.test(output)) ?? []
-    // A node that is cut off, or whose upstream is down, may answer like that for a name that it does not know.
-    if (!detail && /\bE?50[234]\b/.test(output))
-      return { state: 'unknown', detail: 'The node, an upstream or a proxy has answered its own request with an error' }
-    return detail
-      ? { state: 'unusable', detail: (detail === REFUSED && whyRefused) || detail }
-      : { state: 'unknown', detail: 'Its own request failed for an unknown reason' }
+    return absent?.test(output) ? undefined : failureIn(output, whyRefused)
   } catch (error) {
     if (error instanceof RegistryError) return { state: 'unknown', detail: error.message }
     throw error
+  }
+}
+
+function failureIn(output: string, whyRefused: string | undefined): SourceVerdict {
+  const [, detail] = FAILURES.find(([pattern]) => pattern.test(output)) ?? []
+  if (detail) return { state: 'unusable', detail: (detail === REFUSED && whyRefused) || detail }
+  const [, status] = SERVER_ERROR.exec(output) ?? []
+  return {
+    state: 'unknown',
+    detail: status
+      ? `The node or a proxy has answered its own request with the status ${status}; look for ${ABSENT} in their logs`
+      : 'Its own request failed for an unknown reason; install a package with it to see its error',
   }
 }

@@ -3,6 +3,7 @@
  * way to the handlers of a repository's routes, and asks the gate before it runs one, except for a route with `checksAccess`, whose handler
  * asks the gate itself. A format's routes outside of any repository, such as its login, are answered by root-routes.ts.
  */
+import { isOfTrial } from '../../format/absent-name.js'
 import type { Reply } from '../../http/reply.js'
 import { isRead } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -79,14 +80,23 @@ export class LocalAnswers {
   }
 
   /** Throws the gate's refusal. A route with `checksAccess` asks the gate itself, once its body has named the package. */
-  #authorise({ target, principal }: RoutedRequest): void {
-    const { access } = this.#options
+  #authorise(routed: RoutedRequest): void {
+    const [{ target, principal }, { access }] = [routed, this.#options]
     const { record, route, through } = target
     const subject = subjectOf(target)
     if (through && route?.writes) requireHandOver(access, principal, route.action, through, record)
     if (route?.lists && access.allowedPrefixes(principal, record, ['read']).length > 0) refuseStale(access, record)
     else if (route?.whole) requireIndexAccess(access, principal, route.action, record)
+    else if (this.#isTrialOutsideRights(routed, subject)) throw noSuchPathError(target)
     else if (!route?.checksAccess) requireAccess(access, principal, route?.action ?? 'read', record, subject)
+  }
+
+  /** The client of somebody who may read only some paths works, so its trial is told "not found" instead of being refused. */
+  #isTrialOutsideRights({ request, target, principal }: RoutedRequest, subject: string | undefined): boolean {
+    if (!isRead(request) || !isOfTrial(target.path)) return false
+    const { access } = this.#options
+    const { allowed, stale } = access.decide(principal, 'read', target.record, subject)
+    return !allowed && !stale && access.allowedPrefixes(principal, target.record, ['read']).length > 0
   }
 
   /** `allowed`: the methods that the path offers. */

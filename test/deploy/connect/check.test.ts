@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { trialVerdict } from '../../../deploy/connect/check/trial.js'
 import { unaskedVerdict } from '../../../deploy/connect/check/unasked.js'
 import { readJournal } from '../../../deploy/connect/journal.js'
 import { FilePlan } from '../../../deploy/connect/plan.js'
@@ -185,5 +186,22 @@ describe('the check of the tools of a private download site', () => {
       unaskedVerdict(front.url, { variable: 'TOOL_CA' }, { home: fleet.dir, environment, platform: process.platform })
     assert.equal(await verdict({ TOOL_CA: front.certificate }), undefined)
     assert.match((await verdict({ SSL_CERT_FILE: front.certificate }))?.detail ?? '', /name it in TOOL_CA/)
+  })
+})
+
+describe("the verdict on a client's own request", () => {
+  const verdictOn = (output: string) => trialVerdict({ args: [], absent: /: 404 / }, async () => output)
+
+  it('names the status of a server error, and where to look', async () => {
+    assert.deepEqual(await verdictOn('reading https://node.example/m.info: 503 Service Unavailable'), {
+      state: 'unknown',
+      detail:
+        'The node or a proxy has answered its own request with the status 503; look for cairn-connect-check in their logs',
+    })
+  })
+
+  it('takes no duration for a status', async () => {
+    for (const seconds of ['0.401', '1.407', '2.502'])
+      assert.match((await verdictOn(`Total time: ${seconds} s`))?.detail ?? '', /unknown reason/)
   })
 })

@@ -16,6 +16,7 @@ export const routes: RouteFacts = {
     'DELETE /api/v1/crates/:crate/:version/yank': { need: 'write' },
     'DELETE /api/v1/crates/:crate/owners': { need: 'write' },
     'GET /api/v1/me': { need: 'user' },
+    'GET /config.json': { need: 'list', empty: 'it names no package' },
     'GET /api/v1/crates': { need: 'list' },
     'PUT /api/v1/crates/new': { open: 'the handler asks when the body has named the crate', takesSample: true },
     'GET /1/:crate': { empty: 'no sample has a name of this length' },

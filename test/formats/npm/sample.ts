@@ -30,7 +30,8 @@ export const routes: RouteFacts = {
   }),
   traits: {
     'GET /-/v1/search': { need: 'list' },
-    'GET /-/whoami': { need: 'user' },
+    'GET /-/ping': { need: 'list', empty: 'it names no package' },
+    'GET /-/whoami': { need: 'listing user' },
     'GET /-/npm/v1/user': { need: 'user' },
     'GET /-/npm/v1/tokens': { need: 'user' },
     'GET /-/user/:user/package': { need: 'user', empty: 'users can list only their own packages' },

@@ -7,6 +7,7 @@ import type { LRUCache } from 'lru-cache'
 import type { PromisedHashes } from '../../../contract/records/files.js'
 import type { FileRecord } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import { isOfTrial } from '../../../format/absent-name.js'
 import { isIndexKind, siteOf } from '../../../format/download-site.js'
 import { AWAY, type UpstreamFreshness } from '../../../format/freshness.js'
 import { isMutable } from '../../../format/moving-paths.js'
@@ -224,6 +225,7 @@ export class RemoteFiles {
 
   /** The request to the origin for a file; undefined: no file can have this path. */
   #askable(path: string): Pick<OriginFileRequest, 'package' | 'owner'> | undefined {
+    if (isOfTrial(path)) return undefined
     const { lookup } = this.#parts.upstream
     const of = lookup?.fileOf(path)
     if (lookup) return of && { package: of.package, owner: async () => of }

@@ -6,6 +6,7 @@
 import { ALL_PACKAGES, type ReadableListing } from '../../../contract/records/listing.js'
 import { isIndexSet } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import { isOfTrial } from '../../../format/absent-name.js'
 import type { OriginCheck, UpstreamFreshness } from '../../../format/freshness.js'
 import { errorOf } from '../../../format/reason.js'
 import { RegistryError } from '../../../runtime/errors.js'
@@ -88,7 +89,7 @@ export class RemoteIndex {
    * origin cannot be asked.
    */
   async renew(name: string, reference?: string): Promise<OriginCheck> {
-    if (!this.#parts?.upstream.listing) return { known: false, stale: false }
+    if (!this.#parts?.upstream.listing || isOfTrial(name)) return { known: false, stale: false }
     const one = this.looksUp ? reference : undefined
     const asked = this.#askedFor(name)
     return this.checks.renew(keyOf(asked, one), () => this.#inquiry(asked, one), this.mustRevalidate)
@@ -96,7 +97,7 @@ export class RemoteIndex {
 
   /** Called before a package, or one reference of it, is read. undefined: there is nothing to wait for. */
   refreshIfOld(name: string, reference?: string): Promise<void> | undefined {
-    if (!this.#parts?.upstream.listing) return undefined
+    if (!this.#parts?.upstream.listing || isOfTrial(name)) return undefined
     const one = this.looksUp ? reference : undefined
     const asked = this.#askedFor(name)
     const known = this.checks.known(keyOf(asked, one), () => this.#inquiry(asked, one), this.mustRevalidate)
