@@ -37,13 +37,15 @@ const VERSION = /\d[^/]*/
 const REGISTRATION = { ...OF_PACKAGE, params: { registration: /registration(?:-semver1)?/ } }
 /** Where clients push to: the resources of version 3 and 2, with the slash that they add. */
 const PUSH = /v3\/publish|v2(?:\/package)?/
+/** Clients begin with these documents, which name no package. */
+const ENTRY = { lists: true } as const
 const LISTS = { lists: true, asksUpstreams: true } as const
 
 /** Other registries have version 2 of the protocol at the address of the repository itself. */
 function feedAt(at: '/v2' | ''): FormatRoute[] {
   return [
-    read(`${at}/`, readService),
-    read(`${at}/$metadata`, readMetadata),
+    read(`${at}/`, readService, ENTRY),
+    read(`${at}/$metadata`, readMetadata, ENTRY),
     read(`${at}/FindPackagesById()`, findPackages, { lists: true }),
     read(`${at}/:list`, searchFeed, { ...LISTS, params: { list: /(?:Search|Packages)(?:\(\))?(?:\/\$count)?/ } }),
     read(`${at}/:key`, readPackage, {
@@ -65,8 +67,8 @@ export const nuget: Format = {
   hashes: ['sha512'],
   ownPath,
   routes: [
-    read('/v3/index.json', readServiceIndex, { lists: true }),
-    read('/index.json', readServiceIndex),
+    read('/v3/index.json', readServiceIndex, ENTRY),
+    read('/index.json', readServiceIndex, ENTRY),
     read('/v3/package/:id/index.json', readVersions, OF_PACKAGE),
     read('/v3/package/:id/:version/:part', readPart, { ...OF_PACKAGE, params: { part: /icon|readme/ } }),
     read('/v3/package/:id/:version/:file', readFile, OF_PACKAGE),
@@ -85,7 +87,7 @@ export const nuget: Format = {
     write('DELETE', '/:id/:version', unlist, { ...OF_PACKAGE, params: { version: VERSION } }),
     write('POST', '/:place/:id/:version', relist, { ...OF_PACKAGE, params: { place: PUSH, version: VERSION } }),
 
-    read('/v2', readService),
+    read('/v2', readService, ENTRY),
     ...feedAt('/v2'),
     ...feedAt(''),
     // Nexus has downloads here.

@@ -75,7 +75,8 @@ async function knownFleet(
   const url = flags.url?.replace(/\/$/, '')
   if (connection && (url === undefined || [connection.registry, ...connection.addresses].includes(url))) {
     const [token] = Object.values(files).flatMap(({ entries }) => entries.flatMap(({ after }) => tokensIn(after)))
-    return { id: connection.fleet, sites: [connection.url, ...connection.addresses], connected: connection.url, token }
+    const sites = [connection.url, ...connection.addresses]
+    return { id: connection.fleet, sites, connected: connection.url, token, chosen: connection }
   }
   try {
     const session = await openSession(flags, connection, { ...terminal, interactive: false })
@@ -106,7 +107,7 @@ async function checkSources(client: MachineClient, judge: SourceJudge, terminal:
     (one, i) => sources.findIndex((first) => identity(first) === identity(one)) === i,
   )) {
     const { address, scope, file } = source
-    const verdict = await judge.verdictOn(source, client.format, ask)
+    const verdict = await judge.verdictOn(source, client, ask)
     rows.push({
       client: client.name,
       address: withoutSecrets(address),

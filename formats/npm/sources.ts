@@ -48,6 +48,8 @@ export async function npmSources(
   const locked = lockedSources(program === 'npm' ? LOCK_FILES.npm : LOCK_FILES.pnpm, project, folder).filter(
     ({ address }) => program !== 'npm' || (replaced !== 'always' && replaced !== hostOf(address).replace(/:\d+$/, '')),
   )
+  // A ping ignores this setting.
+  const problem = settings.offline === true ? 'Its setting `offline` keeps it from using any registry' : undefined
   return [...registries, ...locked].map((source) => {
     const { address } = source
     const own = authorizationIn(address) ?? authorizationBelow(credentials, address)
@@ -59,7 +61,7 @@ export async function npmSources(
       '--fetch-retries=0',
       '--fetch-timeout=20000',
     ]
-    return { ...source, authorization: own ?? ofRegistry(address) ?? null, trial: { args, ...question } }
+    return { ...source, authorization: own ?? ofRegistry(address) ?? null, problem, trial: { args, ...question } }
   })
 }
 

@@ -21,6 +21,7 @@ interface UvIndex {
 }
 
 const DEFAULT_INDEX = 'its default index'
+const NO_INDEX = 'It is none of its indexes, so `uv sync --locked` refuses the file'
 const EXTRA = 'extra index'
 const REQUIREMENTS = /^(?:[\w.-]{0,40}requirements[\w.-]{0,40}|constraints)\.txt$/
 const TRIAL_FILE = `${SCRATCH}/trial.txt`
@@ -98,21 +99,36 @@ export async function uvSources(
       project.addressesIn(text).map((address): ClientSource => {
         const isIndex = indexes.some((index) => withLogIn(index.address, '').startsWith(`${address}/`))
         const isRefused = file === 'uv.lock' && !isIndex && text.includes(`registry = "${address}/`)
-        const problem =
-          'It is none of its indexes, so `uv sync --locked` refuses the file; run `cairn connect`, or `uv lock`'
-        return { address, file, ...(isRefused && { problem }) }
+        return { address, file, ...(isRefused && { problem: `${NO_INDEX}; run \`cairn connect\`, or \`uv lock\`` }) }
       }),
     )
+  // Without a default index in its settings, uv uses the public one, which the dump does not name.
+  const foreign = indexes.some(({ isDefault }) => isDefault) ? foreignIndexes(project, locations) : []
   const searched = indexes.filter(({ isDefault, isSpare }) => !isDefault && !isSpare)
   const args = ['pip', 'compile', '--no-cache', '--no-python-downloads', '--no-index', TRIAL_FILE]
   return [
     { address: indexes.find(({ isDefault }) => isDefault)?.address ?? DEFAULT_INDEX },
     ...searched.map(({ address }) => ({ address, scope: EXTRA })),
     ...locked,
+    ...foreign,
   ].map((source) => {
     const address = loggedIn(source.address, indexes)
     const files = { 'trial.txt': `absent @ ${absentPath(address)}/-/-/absent-0-py3-none-any.whl` }
     return { ...source, address, trial: { args, files, variables: { UV_HTTP_RETRIES: '0' }, absent: /\(404 / } }
+  })
+}
+
+/** The indexes outside the fleet that `uv.lock` names and uv's settings do not, as in a project that was locked before connecting. */
+function foreignIndexes(project: CheckedProject, locations: string): ClientSource[] {
+  const known = locations.replace(/\/\/[^/"]*@/g, '//')
+  return project.files(/^uv\.lock$/).flatMap(({ file, text }) => {
+    const named = new Set(text.match(/(?<=\bregistry = ")https?:[^"]+/g))
+    const unknown = [...named].filter((address) => !known.includes(address.replace(/\/$/, '')))
+    // The members of a workspace may have indexes of their own, which the settings of its root do not show.
+    if (/^members = /m.test(text) && unknown.length < named.size) return []
+    return unknown
+      .filter((address) => project.addressesIn(address).length === 0)
+      .map((address) => ({ address, file, problem: `${NO_INDEX}; run \`uv lock\`` }))
   })
 }
 

@@ -1,7 +1,7 @@
 /** Real clients install from private repositories with nothing but the settings of `cairn connect`, and tell its check what they use. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { chmod } from 'node:fs/promises'
+import { chmod, readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -23,6 +23,7 @@ import {
   newHome,
   ofPython,
   program,
+  run,
   succeeds,
 } from './client.js'
 
@@ -162,6 +163,7 @@ describe('clients after cairn connect', () => {
       MAVEN_OPTS: java,
       GRADLE_OPTS: java,
       GOSUMDB: 'off',
+      UV_PYTHON_DOWNLOADS: 'never',
       GOFLAGS: '-modcacherw',
       YARN_NPM_MINIMAL_AGE_GATE: '0',
       YARN_ENABLE_TELEMETRY: '0',
@@ -217,6 +219,37 @@ describe('clients after cairn connect', () => {
       await succeeds(skopeo, ['login', '--get-login', new URL(fleet.nodeUrls[0] ?? '').host], options),
       'token\n',
     )
+  })
+
+  it('skopeo fails the check when its repository is gone, although there are others', missing(skopeo), async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'images', format: 'oci' })
+    const { cairn } = await laptop({ name: 'skopeo', client: skopeo }, (await newToken()).value)
+    await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'skopeo', '--repository', 'images'])
+    assert.equal((await cairn(['--check'])).code, 0)
+    await fleet.api('DELETE', '/api/v1/repositories/images')
+    await fleet.settled()
+    const { code, output } = await cairn(['--check'])
+    assert.match(`${code} ${output}`, /^8 .*\n.* unusable: The oci repository that it was connected to is gone/)
+  })
+
+  const uv = ofPython('uv')
+  it('uv fails the check exactly when it refuses a lock file that names another index', missing(uv), async () => {
+    const pyproject = '[project]\nname = "app"\nversion = "1"\nrequires-python = ">=3.9"\ndependencies = ["hello"]\n'
+    const { cairn, ...options } = await laptop(
+      { name: 'uv', client: uv, project: { 'pyproject.toml': pyproject } },
+      (await newToken()).value,
+    )
+    await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'uv'])
+    const codes = async () => [
+      (await run(uv, ['lock', '--check'], options)).code === 0,
+      (await cairn(['--check'])).code,
+    ]
+    await succeeds(uv, ['lock'], options)
+    assert.deepEqual(await codes(), [true, 0])
+    const lock = await readFile(join(options.cwd, 'uv.lock'), 'utf8')
+    await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
+    assert.deepEqual(await codes(), [false, 8])
+    assert.match((await cairn(['--check'])).output, /uv\.lock.*other\.invalid.* unusable: .*run `uv lock`/)
   })
 
   describe('for a user who may read only one package', () => {

@@ -8,8 +8,10 @@ import { type OfferedRepository, offeredRepositories, tryRepositories } from '..
 
 export interface ClientAccess {
   site: string
-  /** undefined: any repository of the format will do. */
+  /** undefined: the address names no repository, as that of an image client. */
   key: string | undefined
+  /** Without a key, the client needs the one of these repositories that has its format. undefined: any of that format will do. */
+  chosen: readonly string[] | undefined
   format: string
   authorization: string | undefined
   /** A token does not see the members that it lacks a scope for, so they come from another list. */
@@ -20,15 +22,18 @@ export const RECONNECT = 'run `cairn connect`'
 
 /** Returns a sentence that says why the client would get no packages, if that is so. */
 export async function accessProblem(access: ClientAccess): Promise<string | undefined> {
-  const { site, key, format, authorization, known } = access
+  const { site, key, chosen, format, authorization, known } = access
   if (/[^ -~]/.test(authorization ?? '')) return `Its token has characters that no token has; ${RECONNECT}`
   const client = clientWith(site, authorization)
   const lacksToken = `It has no token for this address; ${RECONNECT}`
   try {
     const { token } = await client.call('GET /auth/me')
     const offered = await offeredRepositories(client, [])
-    const candidates = offered.filter((one) => (key === undefined ? one.format === format : one.key === key))
-    if (candidates.length === 0 && authorization === undefined) return lacksToken
+    const candidates = offered.filter((one) =>
+      key === undefined ? one.format === format && (chosen?.includes(one.key) ?? true) : one.key === key,
+    )
+    if (candidates.length === 0 && authorization === undefined)
+      return `It has no token for this address, or its repository is gone; ${RECONNECT}`
     const unreadable = candidates.map((repository) =>
       withMembers([known.find((one) => one.key === repository.key) ?? repository], [...known, ...offered])
         .filter((one) => !one.is_public && token && scopedPaths(token.scopes, 'read', one.key).length === 0)
@@ -44,7 +49,10 @@ export async function accessProblem(access: ClientAccess): Promise<string | unde
         ? lacksToken
         : `Its token may read no member of ${candidates[0]?.key}; ${RECONNECT}`
     if (key !== undefined) return await tryRepositories(client, [key])
-    return candidates.length === 0 ? `Its token may see no ${format} repository; ${RECONNECT}` : undefined
+    if (candidates.length > 0) return undefined
+    return chosen
+      ? `The ${format} repository that it was connected to is gone, or hidden from its token; ${RECONNECT}`
+      : `Its token may see no ${format} repository; ${RECONNECT}`
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
     return error.kind === 'unauthenticated' && authorization === undefined ? lacksToken : refusalText(error)

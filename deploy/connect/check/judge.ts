@@ -2,9 +2,11 @@
 import { type AskClient, authorizationIn, type ClientSource } from '../../../protocol/format/client-setup.js'
 import { Client } from '../../client.js'
 import type { Home } from '../../platform/home.js'
+import type { MachineClient } from '../installed.js'
 import { type ProbeResult, probe } from '../probe.js'
 import { type OfferedRepository, offeredRepositories } from '../repositories.js'
 import { accessProblem, type ClientAccess } from './access.js'
+import { frontVerdict } from './front.js'
 import { trialVerdict } from './trial.js'
 import { unaskedVerdict } from './unasked.js'
 import type { SourceVerdict } from './verdict.js'
@@ -16,6 +18,8 @@ export interface KnownFleet {
   connected?: string
   /** A token that was written for that address. */
   token?: string | undefined
+  /** The clients that were connected, and the keys of the repositories that they got. */
+  chosen?: { clients: readonly string[]; repositories: readonly string[] }
   /** A sentence that says why the fleet may have further addresses. */
   whyIncomplete?: string
 }
@@ -38,7 +42,11 @@ export class SourceJudge {
     this.#home = home
   }
 
-  async verdictOn(source: ClientSource, format: string, ask: AskClient): Promise<SourceVerdict> {
+  async verdictOn(
+    source: ClientSource,
+    { name, format }: Pick<MachineClient, 'name' | 'format'>,
+    ask: AskClient,
+  ): Promise<SourceVerdict> {
     if (source.problem !== undefined) return { state: 'unusable', detail: source.problem }
     const site = siteOf(source.address, this.fleet)
     if (site === undefined) return this.#outside(source)
@@ -46,10 +54,10 @@ export class SourceJudge {
     if (ofNode.state !== 'ok') return ofNode
     const { detail: _, ...node } = ofNode
     if (source.file === undefined && site !== (this.fleet.connected ?? site)) return { ...node, state: 'elsewhere' }
-    return {
-      ...ofNode,
-      ...(await failureAt({ site, format, known: await this.#knownRepositories(site) }, source, ask, this.#home)),
-    }
+    const { chosen } = this.fleet
+    const keys = source.file === undefined && chosen?.clients.includes(name) ? chosen.repositories : undefined
+    const access = { site, format, chosen: keys, known: await this.#knownRepositories(site) }
+    return { ...ofNode, ...(await failureAt(access, source, ask, this.#home)) }
   }
 
   /** No credential goes to an address before this has found it ok. */
@@ -63,7 +71,7 @@ export class SourceJudge {
     return {
       ...node,
       state: 'ok',
-      ...(health?.primary === 'unreachable' && { detail: 'It is cut off from the primary' }),
+      ...(health?.primary === 'unreachable' && { detail: 'The node is cut off from the primary' }),
     }
   }
 
@@ -91,22 +99,20 @@ export class SourceJudge {
 }
 
 async function failureAt(
-  { site, format, known }: Pick<ClientAccess, 'site' | 'format' | 'known'>,
+  access: Omit<ClientAccess, 'key' | 'authorization'>,
   source: ClientSource,
   ask: AskClient,
   home: Home,
 ): Promise<SourceVerdict | undefined> {
+  const { site, format } = access
   const { address, trial, remedy, authorization = authorizationIn(address) } = source
   const [first, second] = `${new URL(address).origin}${new URL(address).pathname}`.slice(site.length + 1).split('/')
+  const isPrefixed = first === 'repository' || first === format
   // Images have the key directly after the host.
-  const key = first === 'repository' || first === format ? second : second === undefined ? first : undefined
-  const problem = await accessProblem({
-    site,
-    key: key || undefined,
-    format,
-    known,
-    authorization: authorization ?? undefined,
-  })
+  const key = isPrefixed ? second : second === undefined ? first : undefined
+  const ofFront = isPrefixed && key ? await frontVerdict(site, `${site}/${first}/${key}`) : undefined
+  if (ofFront) return ofFront
+  const problem = await accessProblem({ ...access, key: key || undefined, authorization: authorization ?? undefined })
   if (problem !== undefined && authorization !== undefined)
     return { state: 'unusable', detail: authorization ? problem : (remedy ?? problem) }
   const tried = trial && (await trialVerdict(trial, ask, authorization ? undefined : (remedy ?? problem)))

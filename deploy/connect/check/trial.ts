@@ -2,7 +2,6 @@
  * Lets a client make one request. Only that shows whether it trusts the certificate and has the proxy that it needs, because each client
  * has settings of its own for both. Its output is classified and never shown, since it may quote a token.
  */
-import { ABSENT } from '../../../protocol/format/absent-name.js'
 import type { AskClient, ClientTrial } from '../../../protocol/format/client-setup.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { RECONNECT } from './access.js'
@@ -58,7 +57,7 @@ function failureIn(output: string, whyRefused: string | undefined): SourceVerdic
   return {
     state: 'unknown',
     detail: status
-      ? `The node or a proxy has answered its own request with the status ${status}; look for ${ABSENT} in their logs`
+      ? `The node or a proxy has answered its own request with the status ${status}; their logs say why`
       : 'Its own request failed for an unknown reason; install a package with it to see its error',
   }
 }

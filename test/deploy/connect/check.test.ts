@@ -1,7 +1,10 @@
 /** `cairn connect --check` with the real npm. test/clients/connect.test.ts has the other clients. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { createServer, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { trialVerdict } from '../../../deploy/connect/check/trial.js'
@@ -84,6 +87,11 @@ describe('the check of a connected machine', () => {
     assert.match(await check({ npm_config_proxy: `http://127.0.0.1:${await freePort()}` }), /^8 .* proxy settings/)
   })
 
+  it('fails if npm is set to work offline', async () => {
+    const { check } = await laptop()
+    assert.match(await check({ npm_config_offline: 'true' }), /^8 npm .* unusable: Its setting `offline`/)
+  })
+
   it('tries the addresses of a lock file, and contacts none outside the fleet', async () => {
     const { home, edit, check } = await laptop()
     const lock = (...sites: string[]) => {
@@ -152,6 +160,56 @@ describe('the check of a connected machine', () => {
   })
 })
 
+describe('the check of a node behind a reverse proxy', () => {
+  let fleet: TestFleet
+  let home: string
+  /** The proxy's own status for repositories; undefined: it passes them on. */
+  let status: number | undefined
+  let hidesIds = false
+  const front = createServer((incoming, outgoing) => {
+    const { url = '', method = 'GET', headers } = incoming
+    if (status && url.startsWith('/repository/')) return void outgoing.writeHead(status).end('<html>Sign in</html>')
+    const passed = request(fleet.nodeUrls[0] + url, { method, headers, agent: false }, (reply) => {
+      if (hidesIds) delete reply.headers['x-request-id']
+      reply.pipe(outgoing.writeHead(reply.statusCode ?? 502, reply.headers))
+    })
+    incoming.pipe(passed.on('error', () => outgoing.destroy()))
+  })
+  before(async () => {
+    await once(front.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}`
+    fleet = await testFleet({ nodes: 1, node: { publicUrls: [url] } })
+    await fleet.api('POST', '/api/v1/repositories', { key: 'own', format: 'npm', is_public: true })
+    await fleet.settled()
+    home = await newHome(fleet.dir)
+    await connectAt(home, ['--url', url, '--anonymous', '--client', 'npm', '--repository', 'own'])
+  })
+  after(async () => {
+    front.close().closeAllConnections()
+    await fleet.close()
+  })
+
+  async function check(): Promise<string> {
+    const { code, output } = await connectAt(home, ['--check'], { folder: home, environment: environment(home) })
+    return `${code} ${output.split('\n')[1]}`
+  }
+
+  for (const [own, verdict] of [
+    [200, /^8 npm .* unusable: A proxy answers with the status 200 in the place of the node/],
+    [404, /^9 npm .* unknown: A proxy answers with the status 404/],
+    [502, /^8 npm .* unusable: A proxy answers with the status 502/],
+  ] as const)
+    it(`fails if the proxy answers for repositories with ${own}`, async () => {
+      status = own
+      assert.match(await check(), verdict)
+    })
+
+  it('passes if the proxy passes everything on, even without the ids of requests', async () => {
+    status = undefined
+    for (hidesIds of [false, true]) assert.match(await check(), /^0 npm .* ok$/)
+  })
+})
+
 describe('the check of the tools of a private download site', () => {
   let fleet: TestFleet
   before(async () => {
@@ -195,8 +253,7 @@ describe("the verdict on a client's own request", () => {
   it('names the status of a server error, and where to look', async () => {
     assert.deepEqual(await verdictOn('reading https://node.example/m.info: 503 Service Unavailable'), {
       state: 'unknown',
-      detail:
-        'The node or a proxy has answered its own request with the status 503; look for cairn-connect-check in their logs',
+      detail: 'The node or a proxy has answered its own request with the status 503; their logs say why',
     })
   })
 

@@ -29,7 +29,12 @@ export const routes: RouteFacts = {
     key: `Packages(Id='${id}',Version='1.0.0')`,
   }),
   traits: {
-    'GET /v3/index.json': { need: 'list', empty: 'it names no package' },
+    ...Object.fromEntries(
+      ['/v3/index.json', '/index.json', '/v2', '/v2/', '/', '/v2/$metadata', '/$metadata'].map((path) => [
+        `GET ${path}`,
+        { need: 'list', empty: 'it names no package' },
+      ]),
+    ),
     'GET /v3/search': { need: 'list' },
     'GET /v3/autocomplete': { need: 'list' },
     'GET /v2/FindPackagesById()': { need: 'list', query: (id) => `?id='${id}'` },
