@@ -33,7 +33,7 @@ export async function mavenSources(ask: AskClient, machine: UserMachine): Promis
   const named = [...output.matchAll(/Cannot access ([^\s(]+) \(([^\s()]+)\) in offline mode/g)]
   // Maven first loads the project. It reads parents that it already has from the tail, and writes nothing there.
   const stores = [`-Dmaven.repo.local=${SCRATCH}`, `-Dmaven.repo.local.tail=${join(machine.home, '.m2', 'repository')}`]
-  // With this filter, Maven 3.10 would ask for the list of the upstream's groups, and then for nothing else.
+  // Unless the repository is a mirror, this filter makes Maven 3.10 fetch the upstream's list of groups instead of the artifact.
   const args = ['--update-snapshots', '-Daether.remoteRepositoryFilter.prefixes=false', ...stores, ...goal]
   return named.map(([, id = '', address = '']) => {
     // The same goal asks all repositories, of which some may lie outside the fleet.

@@ -290,9 +290,7 @@ describe('clients after cairn connect', () => {
     const asked: string[] = []
     const upstream = createServer(({ url = '' }, reply) => {
       asked.push(url)
-      // Maven asks only for groups that this file lists.
-      if (url.endsWith('/.meta/prefixes.txt')) reply.end('## repository-prefixes/2.0\n/org\n')
-      else reply.writeHead(400).end()
+      reply.writeHead(400).end()
     })
     let node: string
 

@@ -17,7 +17,7 @@ export async function frontVerdict(site: string, repositoryUrl: string): Promise
     return {
       // Some proxies put a page of their own in the place of the node's refusal, and pass packages on.
       state: status >= 400 && status < 500 ? 'unknown' : 'unusable',
-      detail: `A proxy answers with the status ${status} in the place of the node; it must pass on all below ${repositoryUrl}/`,
+      detail: `A proxy answers with the status ${status} in the place of the node; let it pass on all requests below ${repositoryUrl}/`,
     }
   } catch {
     return { state: 'unusable', detail: `The node is healthy, but there is no reply from ${repositoryUrl}/` }
