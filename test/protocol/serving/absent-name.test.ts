@@ -32,13 +32,13 @@ describe("the name for a client's trial", () => {
     return reply.status
   }
 
-  it('is absent from a mirror although the upstream has it, unlike longer names', async () => {
+  it('a mirror does not fetch cairn-connect-check from its upstream, but fetches longer names', async () => {
     const paths = [ABSENT, `a/${ABSENT}/b`, `${ABSENT}.log`, `my-${ABSENT}/b`]
     const statuses = await Promise.all(paths.map((path) => status(`mirror/${path}`, fleet.admin)))
     assert.deepEqual(statuses, [404, 404, 200, 200])
   })
 
-  it('can be published, and is "not found" only for readers of other paths', async () => {
+  it('a local cairn-connect-check is served to its readers, and is "not found" for readers of other paths', async () => {
     const [path, upload] = [`own/${ABSENT}/a.txt`, { method: 'PUT', body: 'text' }]
     const guest = basicAuthorization('guest', ADMIN_PASSWORD)
     assert.equal(await status(path, fleet.admin, upload), 201)
