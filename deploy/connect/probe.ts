@@ -1,4 +1,4 @@
-/** Measures the round trip to an address, and asks the machine there how it is. No credentials are sent. */
+/** Asks the machine at an address how it is, and measures the round trip. No credentials are sent. */
 import { z } from 'zod'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -23,22 +23,32 @@ export type ProbeResult =
   | { health: ProbedHealth; ms: number; problem: string | undefined }
   | { health?: undefined; ms?: undefined; problem: string; isStranger?: boolean }
 
-export const PROBE_MS = 5_000
-/** The first request also opens the connection, and the fastest one counts. */
-const SAMPLES = 4
+interface TimedReply {
+  ms: number
+  reply: unknown
+}
 
-export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {
+export const PROBE_MS = 5_000
+const FEWEST_SAMPLES = 4
+const MOST_SAMPLES = 24
+const SAMPLING_MS = 200
+
+/** Asks once, so the round trip includes opening the connection. */
+export function probe(url: string): Promise<ProbeResult> {
+  return probeWith(timedReply, url, PROBE_MS)
+}
+
+/** Asks often enough for the round trips of two addresses to be compared. */
+export function probeRepeatedly(url: string, timeoutMs: number): Promise<ProbeResult> {
+  return probeWith((request) => fastestOf(() => timedReply(request)), url, timeoutMs)
+}
+
+async function probeWith(timed: typeof timedReply, url: string, timeoutMs: number): Promise<ProbeResult> {
   const client = () => new Client({ url, token: undefined, signal: deadline(timeoutMs) })
   const reasonOf = (error: unknown): string =>
     error instanceof RegistryError ? error.message : `There is no reply from ${url} within ${Math.round(timeoutMs)} ms`
   try {
-    let ms = Number.POSITIVE_INFINITY
-    let reply: unknown
-    for (let i = 0; i < SAMPLES; i++) {
-      const startMs = performance.now()
-      reply = await client().health()
-      ms = Math.min(ms, performance.now() - startMs)
-    }
+    const { ms, reply } = await timed(() => client().health())
     const { data: health } = healthSchema.safeParse(reply)
     if (!health) return { problem: `${url} does not answer as a Cairn registry`, isStranger: true }
     const unready = await client()
@@ -52,4 +62,25 @@ export async function probe(url: string, timeoutMs: number = PROBE_MS): Promise<
       error instanceof RegistryError && (error.kind === 'missing' || error.cause instanceof SyntaxError)
     return { problem: reasonOf(error), isStranger }
   }
+}
+
+async function timedReply(request: () => Promise<unknown>): Promise<TimedReply> {
+  const startMs = performance.now()
+  const reply = await request()
+  return { ms: performance.now() - startMs, reply }
+}
+
+/**
+ * Returns the shortest time and the last reply. A busy machine adds more to most requests than near addresses differ by, so those get more
+ * samples. The first request opens the connection, and its time is left out of the budget.
+ */
+export async function fastestOf(sample: () => Promise<TimedReply>): Promise<TimedReply> {
+  let fastest = await sample()
+  let spentMs = 0
+  for (let count = 1; count < (spentMs < SAMPLING_MS ? MOST_SAMPLES : FEWEST_SAMPLES); count++) {
+    const { ms, reply } = await sample()
+    spentMs += ms
+    fastest = { ms: Math.min(ms, fastest.ms), reply }
+  }
+  return fastest
 }

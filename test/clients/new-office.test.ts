@@ -1,4 +1,4 @@
-/** The page "A new office" in an office that reaches nothing but Squid, with laptops that log in through OpenID Connect. Needs root. */
+/** The page "A new office" in a far office that reaches nothing but Squid, with laptops that log in through OpenID Connect. Needs root. */
 import assert from 'node:assert/strict'
 import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ const script = (path: string): string => fileURLToPath(new URL(path, import.meta
 const SQUID = `
   echo "office:$(openssl passwd -apr1 outward)" >/run/passwords
   cat >/run/squid.conf <<END
-http_port 3128
+http_port 127.0.0.1:3129
 pid_filename none
 access_log none
 cache_log /dev/null
@@ -35,6 +35,9 @@ http_access deny CONNECT !https
 http_access allow known
 END
   daemon unshare --mount sh -c 'mount -t tmpfs none /dev/shm; exec squid -N -f /run/squid.conf'`
+
+// Without a distance, the primary would be as near as the office's node, and chance would decide which one a laptop takes.
+const LONG_LINE = `daemon node ${script('long-line.js')} 3128 3129 40`
 
 const PROVIDER = `
   const { testProvider } = await import('${script('../support/openid-provider.js')}')
@@ -71,7 +74,7 @@ describe('a new office behind a proxy', { skip }, () => {
 
   before(async () => {
     await company.start()
-    await at(company.primary, `${SQUID}\ndaemon node --input-type=module -e "${PROVIDER}"`)
+    await at(company.primary, `${SQUID}\n${LONG_LINE}\ndaemon node --input-type=module -e "${PROVIDER}"`)
     await company.awaitOutput(company.primary, 'cat provider', 'http')
     const issuer = await at(company.primary, 'cat provider')
     const scopes = ['openid', 'profile', 'groups']

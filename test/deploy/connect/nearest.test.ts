@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { type NodeSearch, nearest } from '../../../deploy/connect/nearest.js'
-import type { ProbedHealth } from '../../../deploy/connect/probe.js'
+import { fastestOf, type ProbedHealth } from '../../../deploy/connect/probe.js'
 import { inSameNetwork } from '../../../protocol/rest/api/addresses.js'
 import { clientUrl } from '../../../protocol/rest/shapes/addresses.js'
 
@@ -68,6 +68,16 @@ describe('the nearest node', () => {
     assert.deepEqual(await tried({ primary: { ms: 1 } }), [PRIMARY])
     assert.deepEqual(await tried({ primary: { ms: 19 } }), [NEAR])
     assert.deepEqual(await tried({ far: { ms: 21 } }, { current: FAR }), [FAR])
+  })
+
+  it('a near address is measured until a busy machine has had a quiet moment, and a far one only four times', async () => {
+    const measured = async (timeOf: (count: number) => number) => {
+      let count = 0
+      const { ms, reply } = await fastestOf(async () => ({ ms: timeOf(++count), reply: count }))
+      return { ms, samples: reply }
+    }
+    assert.deepEqual(await measured((count) => ({ 1: 900, 15: 1 })[count] ?? 8), { ms: 1, samples: 24 })
+    assert.deepEqual(await measured(() => 200), { ms: 200, samples: 4 })
   })
 
   const unfit: Record<string, ScriptedMachine> = {
