@@ -94,7 +94,7 @@ async function checkSources(client: MachineClient, judge: SourceJudge, terminal:
   const ask = asking(client, terminal)
   const machine = { ...userMachine(terminal), read: readSettings }
   const sources = await client.setup
-    .sources(ask, machine, checkedProject(terminal.folder, judge.fleet))
+    .sources(ask, machine, checkedProject(terminal.folder, judge.fleet, terminal.home))
     .catch((error: unknown) => {
       if (error instanceof RegistryError) detail = error.message
       return []

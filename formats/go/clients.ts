@@ -55,6 +55,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       installOnce: shell(`${command`${PROXY}=${base}`}${fallback} ${command`GONOSUMDB=${asked.name}`} ${get}`),
       connect: {
         programs: ['go'],
+        downloadEnding: '.zip',
         refusal: ({ environment }) => {
           if (isHttp && !isPublic) return 'The repository is private, and go sends credentials only over https'
           return environment.GOENV === 'off' ? 'GOENV=off keeps go from reading its settings' : undefined

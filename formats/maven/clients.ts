@@ -82,6 +82,7 @@ function maven(repository: ClientRepository, wanted: WantedArtifact): PackageCli
     ciToken: '${env.CAIRN_TOKEN}',
     connect: {
       programs: ['mvn'],
+      downloadEnding: '.jar',
       ...trustNote(repository),
       publishes: 'separately',
       sources: async (ask, machine) => (await import('./sources.js')).mavenSources(ask, machine),
@@ -110,6 +111,7 @@ function gradle(repository: ClientRepository, { group, artifact, version }: Want
     ciToken: '${System.getenv("CAIRN_TOKEN")}',
     connect: {
       programs: ['gradle'],
+      downloadEnding: '.jar',
       ...trustNote(repository),
       publishes: 'separately',
       sources: async (ask) => (await import('./sources.js')).gradleSources(ask),

@@ -82,6 +82,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
   })
   const connect = (program: string): ConnectSupport => ({
     programs: [program],
+    downloadEnding: '.tgz',
     publishes: 'as-it-reads',
     ...(detour && { note: `Publish with --registry=${detour.base}/, or name that registry in publishConfig.` }),
     sources: async (...given) => (await import('./sources.js')).npmSources(program, ...given),

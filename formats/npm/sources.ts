@@ -45,11 +45,13 @@ export async function npmSources(
     // npm falls back to the credentials of its registry on the same host.
     return program === 'npm' && hostOf(main) === hostOf(address) ? authorizationBelow(credentials, main) : undefined
   }
-  const locked = lockedSources(program === 'npm' ? LOCK_FILES.npm : LOCK_FILES.pnpm, project, folder).filter(
+  const all =
+    program === 'npm' ? lockedSources(LOCK_FILES.npm, project, folder) : lockedSources(LOCK_FILES.pnpm, project)
+  const locked = all.filter(
     ({ address }) => program !== 'npm' || (replaced !== 'always' && replaced !== hostOf(address).replace(/:\d+$/, '')),
   )
   // A ping ignores this setting.
-  const problem = settings.offline === true ? 'Its setting `offline` keeps it from using any registry' : undefined
+  const problem = settings.offline ? 'Its setting `offline` keeps it from using any registry' : undefined
   return [...registries, ...locked].map((source) => {
     const { address } = source
     const own = authorizationIn(address) ?? authorizationBelow(credentials, address)
@@ -74,7 +76,11 @@ export function registriesIn(settings: Record<string, unknown>): ClientSource[] 
   ]
 }
 
-export function lockedSources(name: RegExp, project: CheckedProject, folder?: string): ClientSource[] {
+export function lockedSources(
+  name: RegExp,
+  project: CheckedProject,
+  folder: string = project.nearestWith(name),
+): ClientSource[] {
   return project
     .files(name, folder)
     .flatMap(({ file, text }) => project.addressesIn(text).map((address) => ({ address, file })))

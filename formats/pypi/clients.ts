@@ -72,6 +72,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       publish: shell(`twine upload --repository-url ${legacy} -u ${USER} -p ${token} dist/*`),
       connect: {
         programs: ['pip', 'pip3'],
+        downloadEnding: '.whl',
         publishes: 'separately',
         ...(first && { note: `Publish with \`twine upload --repository ${first.key} dist/*\`.` }),
         sources: async (...given) => (await import('./sources.js')).pipSources(...given),
@@ -92,6 +93,7 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       publish: shell(`uv publish --publish-url ${legacy} --token ${token}`),
       connect: {
         programs: ['uv'],
+        downloadEnding: '.whl',
         publishes: 'separately',
         sources: async (...given) => (await import('./sources.js')).uvSources(...given),
       },

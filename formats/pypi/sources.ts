@@ -24,6 +24,7 @@ const DEFAULT_INDEX = 'its default index'
 const NO_INDEX = 'It is none of its indexes, so `uv sync --locked` refuses the file'
 const EXTRA = 'extra index'
 const REQUIREMENTS = /^(?:[\w.-]{0,40}requirements[\w.-]{0,40}|constraints)\.txt$/
+const UV_LOCK = /^uv\.lock$/
 const TRIAL_FILE = `${SCRATCH}/trial.txt`
 
 export async function pipSources(ask: AskClient, _: UserMachine, project: CheckedProject): Promise<ClientSource[]> {
@@ -93,15 +94,14 @@ export async function uvSources(
     const logIn = ['USERNAME', 'PASSWORD'].map((part) => encodeURIComponent(environment[`${variable}_${part}`] ?? ''))
     if (logIn[1]) index.address = withLogIn(index.address, `${logIn.join(':')}@`)
   }
-  const locked = project
-    .files(new RegExp(`^uv\\.lock$|^pylock.*\\.toml$|${REQUIREMENTS.source}`))
-    .flatMap(({ file, text }) =>
-      project.addressesIn(text).map((address): ClientSource => {
-        const isIndex = indexes.some((index) => withLogIn(index.address, '').startsWith(`${address}/`))
-        const isRefused = file === 'uv.lock' && !isIndex && text.includes(`registry = "${address}/`)
-        return { address, file, ...(isRefused && { problem: `${NO_INDEX}; run \`cairn connect\`, or \`uv lock\`` }) }
-      }),
-    )
+  const others = project.files(new RegExp(`^pylock.*\\.toml$|${REQUIREMENTS.source}`))
+  const locked = [...uvLocks(project), ...others].flatMap(({ file, text }) =>
+    project.addressesIn(text).map((address): ClientSource => {
+      const isIndex = indexes.some((index) => withLogIn(index.address, '').startsWith(`${address}/`))
+      const isRefused = file === 'uv.lock' && !isIndex && text.includes(`registry = "${address}/`)
+      return { address, file, ...(isRefused && { problem: `${NO_INDEX}; run \`cairn connect\`, or \`uv lock\`` }) }
+    }),
+  )
   // Without a default index in its settings, uv uses the public one, which the dump does not name.
   const foreign = indexes.some(({ isDefault }) => isDefault) ? foreignIndexes(project, locations) : []
   const searched = indexes.filter(({ isDefault, isSpare }) => !isDefault && !isSpare)
@@ -118,10 +118,14 @@ export async function uvSources(
   })
 }
 
+function uvLocks(project: CheckedProject): ReturnType<CheckedProject['files']> {
+  return project.files(UV_LOCK, project.nearestWith(UV_LOCK))
+}
+
 /** The indexes outside the fleet that `uv.lock` names and uv's settings do not, as in a project that was locked before connecting. */
 function foreignIndexes(project: CheckedProject, locations: string): ClientSource[] {
   const known = locations.replace(/\/\/[^/"]*@/g, '//')
-  return project.files(/^uv\.lock$/).flatMap(({ file, text }) => {
+  return uvLocks(project).flatMap(({ file, text }) => {
     const named = new Set(text.match(/(?<=\bregistry = ")https?:[^"]+/g))
     const unknown = [...named].filter((address) => !known.includes(address.replace(/\/$/, '')))
     // The members of a workspace may have indexes of their own, which the settings of its root do not show.

@@ -21,6 +21,8 @@ export interface ClientSetup {
    * not set it up for publishing.
    */
   publishes?: 'as-it-reads' | 'separately'
+  /** The ending of the packages that the client downloads, such as `.tgz`. Proxies often have rules of their own for such paths. */
+  downloadEnding?: string
   /** Throws a `RegistryError` that says why the client cannot be set up. */
   files(target: SetupTarget, machine: UserMachine): SettingsFile[]
   /** The sources that the client uses in the working directory. Throws a `RegistryError` that says why this is unknown. */
@@ -138,6 +140,8 @@ export interface CheckedProject {
   site: string | undefined
   /** The files of this or another folder whose names match, without their lines of comments. */
   files(name: RegExp, folder?: string): { file: string; text: string }[]
+  /** The folder itself, unless only one above it in the same checkout has such a file, as the root of a workspace has the lock file. */
+  nearestWith(name: RegExp): string
   /** The distinct URLs of repositories that a text names. */
   addressesIn(text: string): string[]
 }

@@ -68,7 +68,7 @@ describe('the request of a client in a check', () => {
     const setups = (await Promise.all(formats.map(setupsOf))).flat()
     const { sources } = setups.find(({ programs }) => programs[0] === name) ?? assert.fail(name)
     const machine = userMachine({ home, configHome: `${home}/.config`, environment: own, read: readSettings })
-    const [source] = await sources(ask, machine, checkedProject(cwd, { sites: [site], connected: site }))
+    const [source] = await sources(ask, machine, checkedProject(cwd, { sites: [site], connected: site }, cwd))
     return trialVerdict(source?.trial ?? assert.fail('There is no trial'), ask)
   }
 

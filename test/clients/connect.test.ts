@@ -168,9 +168,9 @@ describe('clients after cairn connect', () => {
       YARN_NPM_MINIMAL_AGE_GATE: '0',
       YARN_ENABLE_TELEMETRY: '0',
     }
-    const cairn = (args: string[], more: object = {}) =>
+    const cairn = (args: string[], more: object = {}, folder = cwd) =>
       connectAt(home, args, {
-        folder: cwd,
+        folder,
         environment: { ...environment(home), ...variables, ...(token && { CAIRN_TOKEN: token }), ...more },
       })
     return { home, cwd, variables, cairn }
@@ -190,8 +190,10 @@ describe('clients after cairn connect', () => {
       if (install) await succeeds(client, install.split(' '), { cwd, home, variables })
       if (locked) {
         const [file, text, state] = locked
-        await writeFiles(cwd, { [file]: text(`${fleet.primaryUrl}/repository`) })
-        const rows = (await cairn(['--check'])).output.split('\n')
+        await writeFiles(cwd, { [file]: text(`${fleet.primaryUrl}/repository`), 'src/notes': '' })
+        // Clients find their lock file from a folder below it, but a requirements file must be named.
+        const folder = name === 'pip' ? cwd : join(cwd, 'src')
+        const rows = (await cairn(['--check'], {}, folder)).output.split('\n')
         assert.match(rows.find((row) => row.includes(`(${file})`)) ?? '', state)
       }
       await fleet.api('DELETE', `/api/v1/auth/tokens/${id}`)
@@ -250,6 +252,26 @@ describe('clients after cairn connect', () => {
     await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
     assert.deepEqual(await codes(), [false, 8])
     assert.match((await cairn(['--check'])).output, /uv\.lock.*other\.invalid.* unusable: .*run `uv lock`/)
+  })
+
+  it("uv fails the check in a member of a workspace if it refuses the root's lock file", missing(uv), async () => {
+    const named = (name: string) => `[project]\nname = "${name}"\nversion = "1"\nrequires-python = ">=3.9"\n`
+    const project = {
+      'pyproject.toml': `${named('app')}[tool.uv.workspace]\nmembers = ["part"]\n`,
+      'part/pyproject.toml': `${named('part')}dependencies = ["hello"]\n`,
+    }
+    const { cairn, ...options } = await laptop({ name: 'uv', client: uv, project }, (await newToken()).value)
+    await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'uv'])
+    const cwd = join(options.cwd, 'part')
+    const codes = async () => [
+      (await run(uv, ['lock', '--check'], { ...options, cwd })).code === 0,
+      (await cairn(['--check'], {}, cwd)).code,
+    ]
+    await succeeds(uv, ['lock'], options)
+    assert.deepEqual(await codes(), [true, 0])
+    const lock = await readFile(join(options.cwd, 'uv.lock'), 'utf8')
+    await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
+    assert.deepEqual(await codes(), [false, 8])
   })
 
   describe('for a user who may read only one package', () => {

@@ -9,15 +9,23 @@ import { PROBE_MS } from '../probe.js'
 import type { SourceVerdict } from './verdict.js'
 
 /** Returns undefined if Cairn answers below the repository's URL. A refusal shows that too, so no credentials are sent. */
-export async function frontVerdict(site: string, repositoryUrl: string): Promise<SourceVerdict | undefined> {
+export async function frontVerdict(
+  site: string,
+  repositoryUrl: string,
+  downloadEnding?: string,
+): Promise<SourceVerdict | undefined> {
+  const absent = `${repositoryUrl}/-/${ABSENT}`
   try {
-    const { status, isCairn } = await replyTo(`${repositoryUrl}/-/${ABSENT}`)
+    const replies = await Promise.all(
+      (downloadEnding ? [absent, `${absent}/any${downloadEnding}`] : [absent]).map(replyTo),
+    )
+    const status = replies.find(({ isCairn }) => !isCairn)?.status
     // A proxy that removes the header from all replies cannot be told from the node.
-    if (isCairn || !(await replyTo(`${site}/health`)).isCairn) return undefined
+    if (status === undefined || !(await replyTo(`${site}/health`)).isCairn) return undefined
     return {
       // Some proxies put a page of their own in the place of the node's refusal, and pass packages on.
       state: status >= 400 && status < 500 ? 'unknown' : 'unusable',
-      detail: `A proxy answers with the status ${status} in the place of the node; let it pass on all requests below ${repositoryUrl}/`,
+      detail: `A proxy answers with the status ${status} in the place of the node; all requests below ${repositoryUrl}/ must reach the node`,
     }
   } catch {
     return { state: 'unusable', detail: `The node is healthy, but there is no reply from ${repositoryUrl}/` }

@@ -5,11 +5,13 @@ import type { Home } from '../../platform/home.js'
 import type { MachineClient } from '../installed.js'
 import { type ProbeResult, probe } from '../probe.js'
 import { type OfferedRepository, offeredRepositories } from '../repositories.js'
-import { accessProblem, type ClientAccess } from './access.js'
+import { accessProblem, type ClientAccess, RECONNECT } from './access.js'
 import { frontVerdict } from './front.js'
 import { trialVerdict } from './trial.js'
 import { unaskedVerdict } from './unasked.js'
 import type { SourceVerdict } from './verdict.js'
+
+const CUT_OFF = 'The node is cut off from the primary, so files that it has not fetched yet may be missing'
 
 export interface KnownFleet {
   id?: string
@@ -44,7 +46,7 @@ export class SourceJudge {
 
   async verdictOn(
     source: ClientSource,
-    { name, format }: Pick<MachineClient, 'name' | 'format'>,
+    { name, format, setup }: Omit<MachineClient, 'path'>,
     ask: AskClient,
   ): Promise<SourceVerdict> {
     if (source.problem !== undefined) return { state: 'unusable', detail: source.problem }
@@ -57,7 +59,10 @@ export class SourceJudge {
     const { chosen } = this.fleet
     const keys = source.file === undefined && chosen?.clients.includes(name) ? chosen.repositories : undefined
     const access = { site, format, chosen: keys, known: await this.#knownRepositories(site) }
-    return { ...ofNode, ...(await failureAt(access, source, ask, this.#home)) }
+    return {
+      ...ofNode,
+      ...(await failureAt(access, { ...source, downloadEnding: setup.downloadEnding }, ask, this.#home)),
+    }
   }
 
   /** No credential goes to an address before this has found it ok. */
@@ -65,13 +70,19 @@ export class SourceJudge {
     const probing = this.#probes.get(site) ?? probe(site)
     this.#probes.set(site, probing)
     const { health, problem } = await probing
-    if (health && health.fleet !== this.fleet.id) return { state: 'unusable', detail: 'Another registry answers there' }
-    const node = health && { node: health.node ?? 'primary' }
-    if (problem !== undefined) return { ...node, state: 'unusable', detail: problem }
+    if (!health) return { state: 'unusable', detail: problem }
+    if (health.fleet !== this.fleet.id) return { state: 'unusable', detail: 'Another registry answers there' }
+    const node = { node: health.node ?? 'primary' }
+    if (problem !== undefined)
+      return {
+        ...node,
+        state: 'unusable',
+        detail: `The node is not ready (${problem}); ${RECONNECT} to choose another`,
+      }
     return {
       ...node,
       state: 'ok',
-      ...(health?.primary === 'unreachable' && { detail: 'The node is cut off from the primary' }),
+      ...(health.primary === 'unreachable' && { detail: CUT_OFF }),
     }
   }
 
@@ -100,7 +111,7 @@ export class SourceJudge {
 
 async function failureAt(
   access: Omit<ClientAccess, 'key' | 'authorization'>,
-  source: ClientSource,
+  source: ClientSource & { downloadEnding: string | undefined },
   ask: AskClient,
   home: Home,
 ): Promise<SourceVerdict | undefined> {
@@ -110,9 +121,12 @@ async function failureAt(
   const isPrefixed = first === 'repository' || first === format
   // Images have the key directly after the host.
   const key = isPrefixed ? second : second === undefined ? first : undefined
-  const ofFront = isPrefixed && key ? await frontVerdict(site, `${site}/${first}/${key}`) : undefined
+  const ofFront =
+    isPrefixed && key ? await frontVerdict(site, `${site}/${first}/${key}`, source.downloadEnding) : undefined
   if (ofFront) return ofFront
-  const problem = await accessProblem({ ...access, key: key || undefined, authorization: authorization ?? undefined })
+  const found = await accessProblem({ ...access, key: key || undefined, authorization: authorization ?? undefined })
+  if (found?.isOfNode) return { state: 'unusable', detail: found.detail }
+  const problem = found?.detail
   if (problem !== undefined && authorization !== undefined)
     return { state: 'unusable', detail: authorization ? problem : (remedy ?? problem) }
   const tried = trial && (await trialVerdict(trial, ask, authorization ? undefined : (remedy ?? problem)))

@@ -1,6 +1,6 @@
-/** Reads the files that the check looks at: clients' settings, and the lock files of the current folder. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+/** Reads the files that the check looks at: clients' settings, and the lock files of the current project. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import type { CheckedProject } from '../../../protocol/format/client-setup.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { type KnownFleet, siteOf } from './judge.js'
@@ -20,7 +20,7 @@ export function readSettings(path: string): string {
   }
 }
 
-export function checkedProject(folder: string, fleet: KnownFleet): CheckedProject {
+export function checkedProject(folder: string, fleet: KnownFleet, home: string): CheckedProject {
   const withoutComments = (text: string): string =>
     text
       .split('\n')
@@ -33,9 +33,26 @@ export function checkedProject(folder: string, fleet: KnownFleet): CheckedProjec
       readdirSync(place)
         .filter((file) => name.test(file))
         .map((file) => ({ file, text: withoutComments(readSettings(join(place, file))) })),
+    nearestWith: (name) => foldersOfProject(folder, home).find((one) => holds(one, name)) ?? folder,
     addressesIn: (text) => [
       ...new Set(text.match(/https?:\/\/[!#-&(-[\]-~[\]]+/g)?.flatMap((url) => repositoryOf(url, fleet))),
     ],
+  }
+}
+
+/** The folder and those above it, up to the root of a Git checkout. A lock file in the home folder is a stray one, and no project's. */
+function foldersOfProject(folder: string, home: string): string[] {
+  const above = dirname(folder)
+  const isLast = [folder, above].includes(home) || above === folder || existsSync(join(folder, '.git'))
+  return isLast ? [folder] : [folder, ...foldersOfProject(above, home)]
+}
+
+/** A folder that the user may not list is not part of their project. */
+function holds(folder: string, name: RegExp): boolean {
+  try {
+    return readdirSync(folder).some((file) => name.test(file))
+  } catch {
+    return false
   }
 }
 

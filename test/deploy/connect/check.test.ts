@@ -2,11 +2,14 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { accessProblem } from '../../../deploy/connect/check/access.js'
+import { checkedProject } from '../../../deploy/connect/check/project.js'
 import { trialVerdict } from '../../../deploy/connect/check/trial.js'
 import { unaskedVerdict } from '../../../deploy/connect/check/unasked.js'
 import { readJournal } from '../../../deploy/connect/journal.js'
@@ -14,6 +17,7 @@ import { FilePlan } from '../../../deploy/connect/plan.js'
 import { setupsOf } from '../../../deploy/connect/setups.js'
 import { formats } from '../../../formats/index.js'
 import { environment, newHome, program } from '../../clients/client.js'
+import { cutOff } from '../../clients/nodes.js'
 import { type TestFleet, testFleet } from '../../support/fleet.js'
 import { freePort } from '../../support/ports.js'
 import { tlsFront } from '../../support/tls-front.js'
@@ -89,7 +93,8 @@ describe('the check of a connected machine', () => {
 
   it('fails if npm is set to work offline', async () => {
     const { check } = await laptop()
-    assert.match(await check({ npm_config_offline: 'true' }), /^8 npm .* unusable: Its setting `offline`/)
+    for (const npm_config_offline of ['true', '1'])
+      assert.match(await check({ npm_config_offline }), /^8 npm .* unusable: Its setting `offline`/)
   })
 
   it('tries the addresses of a lock file, and contacts none outside the fleet', async () => {
@@ -165,10 +170,11 @@ describe('the check of a node behind a reverse proxy', () => {
   let home: string
   /** The proxy's own status for repositories; undefined: it passes them on. */
   let status: number | undefined
+  let intercepted = /^\/repository\//
   let hidesIds = false
   const front = createServer((incoming, outgoing) => {
     const { url = '', method = 'GET', headers } = incoming
-    if (status && url.startsWith('/repository/')) return void outgoing.writeHead(status).end('<html>Sign in</html>')
+    if (status && intercepted.test(url)) return void outgoing.writeHead(status).end('<html>Sign in</html>')
     const passed = request(fleet.nodeUrls[0] + url, { method, headers, agent: false }, (reply) => {
       if (hidesIds) delete reply.headers['x-request-id']
       reply.pipe(outgoing.writeHead(reply.statusCode ?? 502, reply.headers))
@@ -204,9 +210,54 @@ describe('the check of a node behind a reverse proxy', () => {
       assert.match(await check(), verdict)
     })
 
+  it('fails if the proxy answers only for downloads, as with a rule for static files', async () => {
+    ;[status, intercepted] = [404, /\.tgz$/]
+    assert.match(await check(), /^9 npm .* unknown: A proxy answers with the status 404/)
+  })
+
   it('passes if the proxy passes everything on, even without the ids of requests', async () => {
     status = undefined
     for (hidesIds of [false, true]) assert.match(await check(), /^0 npm .* ok$/)
+  })
+})
+
+describe('the check of a node that is cut off', () => {
+  it('fails once the node is too stale for a member of a virtual repository, or for an image repository', async (t) => {
+    let aheadMs = 0
+    const clock = { wallMs: () => Date.now() + aheadMs, steadyMs: () => performance.now() + aheadMs }
+    const fleet = await testFleet({ nodes: 1, clocks: [clock] })
+    t.after(() => fleet.close())
+    const [site = ''] = fleet.nodeUrls
+    const create = (fields: object) => fleet.api('POST', '/api/v1/repositories', { is_public: true, ...fields })
+    await create({ key: 'own', format: 'npm', max_staleness_seconds: 600 })
+    await create({ key: 'images', format: 'oci', max_staleness_seconds: 600 })
+    await create({ key: 'all', format: 'npm', repo_type: 'virtual', members: ['own'] })
+    await cutOff(fleet)
+    const anonymous = { site, authorization: undefined, known: [] }
+    const problems = () =>
+      Promise.all([
+        accessProblem({ ...anonymous, format: 'npm', key: 'all', chosen: undefined }),
+        accessProblem({ ...anonymous, format: 'oci', key: undefined, chosen: ['images'] }),
+      ])
+    assert.deepEqual(await problems(), [undefined, undefined])
+    aheadMs = 601_000
+    const refused = (await problems()).map(
+      (one) => one?.isOfNode && /serves (\w+) for at most 600 /.exec(one.detail)?.[1],
+    )
+    assert.deepEqual(refused, ['own', 'images'])
+  })
+})
+
+describe('the folder of a lock file', () => {
+  it('is the nearest one above that has it, within the Git checkout and below the home folder', async (t) => {
+    const home = await mkdtemp(join(tmpdir(), 'cairn-lock-'))
+    t.after(() => rm(home, { recursive: true }))
+    const files = ['a.lock', 'app/a.lock', 'app/part/src/code', 'app/nested/.git/HEAD', 'loose/code']
+    await writeFiles(home, Object.fromEntries(files.map((file) => [file, ''])))
+    const found = ['app/part/src', 'app/nested', 'loose', ''].map((folder) =>
+      relative(home, checkedProject(join(home, folder), { sites: [] }, home).nearestWith(/^a\.lock$/)),
+    )
+    assert.deepEqual(found, ['app', 'app/nested', 'loose', ''])
   })
 })
 
