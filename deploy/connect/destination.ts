@@ -6,7 +6,7 @@ import { isVerifiable } from './fallback.js'
 import type { ConnectFlags } from './flags.js'
 import type { LastConnection } from './journal.js'
 import { type NodeChoice, nearest } from './nearest.js'
-import { probeRepeatedly } from './probe.js'
+import { fastestOf, probe } from './probe.js'
 import { type OfferedRepository, tryRepositories } from './repositories.js'
 import { type FleetSession, machinesOf } from './session.js'
 
@@ -30,7 +30,8 @@ export async function chooseDestination(
   const isElsewhere = isAway && client.url !== last?.url
   const among = (node: string | undefined) =>
     nearest({
-      ...{ registry: named, fleet: session.health.fleet, machines, node, isAway, probe: probeRepeatedly },
+      ...{ registry: named, fleet: session.health.fleet, machines, node, isAway },
+      probe: (url, timeoutMs) => probe(url, timeoutMs, fastestOf),
       repositories: keysOf(needed),
       current: last?.url,
       allowHttp: flags.allowHttp,

@@ -33,22 +33,17 @@ const FEWEST_SAMPLES = 4
 const MOST_SAMPLES = 24
 const SAMPLING_MS = 200
 
-/** Asks once, so the round trip includes opening the connection. */
-export function probe(url: string): Promise<ProbeResult> {
-  return probeWith(timedReply, url, PROBE_MS)
-}
-
-/** Asks often enough for the round trips of two addresses to be compared. */
-export function probeRepeatedly(url: string, timeoutMs: number): Promise<ProbeResult> {
-  return probeWith((request) => fastestOf(() => timedReply(request)), url, timeoutMs)
-}
-
-async function probeWith(timed: typeof timedReply, url: string, timeoutMs: number): Promise<ProbeResult> {
+/** By default it asks once, so the round trip includes opening the connection. To compare round trips, pass `fastestOf`. */
+export async function probe(
+  url: string,
+  timeoutMs: number = PROBE_MS,
+  sampling: typeof fastestOf = (sample) => sample(),
+): Promise<ProbeResult> {
   const client = () => new Client({ url, token: undefined, signal: deadline(timeoutMs) })
   const reasonOf = (error: unknown): string =>
     error instanceof RegistryError ? error.message : `There is no reply from ${url} within ${Math.round(timeoutMs)} ms`
   try {
-    const { ms, reply } = await timed(() => client().health())
+    const { ms, reply } = await sampling(() => timedHealth(client()))
     const { data: health } = healthSchema.safeParse(reply)
     if (!health) return { problem: `${url} does not answer as a Cairn registry`, isStranger: true }
     const unready = await client()
@@ -64,9 +59,9 @@ async function probeWith(timed: typeof timedReply, url: string, timeoutMs: numbe
   }
 }
 
-async function timedReply(request: () => Promise<unknown>): Promise<TimedReply> {
+async function timedHealth(client: Client): Promise<TimedReply> {
   const startMs = performance.now()
-  const reply = await request()
+  const reply = await client.health()
   return { ms: performance.now() - startMs, reply }
 }
 

@@ -6,7 +6,6 @@ import { ABSENT } from '../../protocol/format/absent-name.js'
 import type { AskClient, CheckedProject, ClientSource, UserMachine } from '../../protocol/format/client-setup.js'
 import { DEFAULT_SOURCE, registryName } from './registry-name.js'
 
-const LOCK_FILE = /^Cargo\.lock$/
 const registriesSchema = z
   .record(z.string(), z.object({ index: z.string().optional(), token: z.string().optional() }))
   .default({})
@@ -54,7 +53,7 @@ export async function cargoSources(
     const index = indexOf(name)
     return index === undefined ? [] : { ...used(index), scope: name }
   })
-  const locked = project.files(LOCK_FILE, project.nearestWith(LOCK_FILE)).flatMap(({ file, text }) =>
+  const locked = project.lockFiles(/^Cargo\.lock$/).flatMap(({ file, text }) =>
     project.addressesIn(text).map((address): ClientSource => {
       const [index, name] = [`sparse+${address}/`, registryName(address.split('/').at(-1) ?? '')]
       const isNamed = Object.keys(registries).some((one) => indexOf(one) === index)

@@ -65,7 +65,7 @@ export async function bunSources(
   }))
   // Bun has credentials only for registries. Before version 1.4, it sent them to any host that a lock file named.
   const isCareless = /^1\.[0-3]\./.test(await ask(['--version']))
-  const locked = lockedSources(/^bun\.lockb?$/, project).map((source) => {
+  const locked = lockedSources(project.lockFiles(/^bun\.lockb?$/), project).map((source) => {
     const registry = registries.find(({ address }) => isCareless || hostOf(address) === hostOf(source.address))
     return { ...source, authorization: registry?.authorization ?? null, remedy: REMEDY }
   })

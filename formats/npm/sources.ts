@@ -6,6 +6,7 @@ import {
   authorizationIn,
   type CheckedProject,
   type ClientSource,
+  type ProjectFile,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
 import { authorizationBelow, projectFolders, readNpmSettings } from './npmrc.js'
@@ -45,9 +46,8 @@ export async function npmSources(
     // npm falls back to the credentials of its registry on the same host.
     return program === 'npm' && hostOf(main) === hostOf(address) ? authorizationBelow(credentials, main) : undefined
   }
-  const all =
-    program === 'npm' ? lockedSources(LOCK_FILES.npm, project, folder) : lockedSources(LOCK_FILES.pnpm, project)
-  const locked = all.filter(
+  const locks = program === 'npm' ? project.files(LOCK_FILES.npm, folder) : project.lockFiles(LOCK_FILES.pnpm)
+  const locked = lockedSources(locks, project).filter(
     ({ address }) => program !== 'npm' || (replaced !== 'always' && replaced !== hostOf(address).replace(/:\d+$/, '')),
   )
   // A ping ignores this setting.
@@ -76,14 +76,8 @@ export function registriesIn(settings: Record<string, unknown>): ClientSource[] 
   ]
 }
 
-export function lockedSources(
-  name: RegExp,
-  project: CheckedProject,
-  folder: string = project.nearestWith(name),
-): ClientSource[] {
-  return project
-    .files(name, folder)
-    .flatMap(({ file, text }) => project.addressesIn(text).map((address) => ({ address, file })))
+export function lockedSources(locks: readonly ProjectFile[], project: CheckedProject): ClientSource[] {
+  return locks.flatMap(({ file, text }) => project.addressesIn(text).map((address) => ({ address, file })))
 }
 
 export function hostOf(address: string): string {

@@ -44,7 +44,7 @@ async function oldYarnSources(ask: AskClient, machine: UserMachine, project: Che
     const authorization = isSent ? (authorizationAt(settings, prefix) ?? authorizationAt(settings, '')) : undefined
     return { ...source, authorization: authorization ?? null }
   })
-  const locked = lockedSources(/^yarn\.lock$/, project).map((source): ClientSource => {
+  const locked = lockedSources(project.lockFiles(/^yarn\.lock$/), project).map((source): ClientSource => {
     const { address } = source
     const registry = registries.find((one) => `${address}/`.startsWith(one.address))
     if (registry) return { ...source, ...registry }

@@ -6,6 +6,7 @@ import {
   authorizationIn,
   type CheckedProject,
   type ClientSource,
+  type ProjectFile,
   SCRATCH,
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
@@ -24,7 +25,6 @@ const DEFAULT_INDEX = 'its default index'
 const NO_INDEX = 'It is none of its indexes, so `uv sync --locked` refuses the file'
 const EXTRA = 'extra index'
 const REQUIREMENTS = /^(?:[\w.-]{0,40}requirements[\w.-]{0,40}|constraints)\.txt$/
-const UV_LOCK = /^uv\.lock$/
 const TRIAL_FILE = `${SCRATCH}/trial.txt`
 
 export async function pipSources(ask: AskClient, _: UserMachine, project: CheckedProject): Promise<ClientSource[]> {
@@ -94,8 +94,9 @@ export async function uvSources(
     const logIn = ['USERNAME', 'PASSWORD'].map((part) => encodeURIComponent(environment[`${variable}_${part}`] ?? ''))
     if (logIn[1]) index.address = withLogIn(index.address, `${logIn.join(':')}@`)
   }
+  const locks = project.lockFiles(/^uv\.lock$/)
   const others = project.files(new RegExp(`^pylock.*\\.toml$|${REQUIREMENTS.source}`))
-  const locked = [...uvLocks(project), ...others].flatMap(({ file, text }) =>
+  const locked = [...locks, ...others].flatMap(({ file, text }) =>
     project.addressesIn(text).map((address): ClientSource => {
       const isIndex = indexes.some((index) => withLogIn(index.address, '').startsWith(`${address}/`))
       const isRefused = file === 'uv.lock' && !isIndex && text.includes(`registry = "${address}/`)
@@ -103,7 +104,7 @@ export async function uvSources(
     }),
   )
   // Without a default index in its settings, uv uses the public one, which the dump does not name.
-  const foreign = indexes.some(({ isDefault }) => isDefault) ? foreignIndexes(project, locations) : []
+  const foreign = indexes.some(({ isDefault }) => isDefault) ? foreignIndexes(locks, project, locations) : []
   const searched = indexes.filter(({ isDefault, isSpare }) => !isDefault && !isSpare)
   const args = ['pip', 'compile', '--no-cache', '--no-python-downloads', '--no-index', TRIAL_FILE]
   return [
@@ -118,14 +119,10 @@ export async function uvSources(
   })
 }
 
-function uvLocks(project: CheckedProject): ReturnType<CheckedProject['files']> {
-  return project.files(UV_LOCK, project.nearestWith(UV_LOCK))
-}
-
 /** The indexes outside the fleet that `uv.lock` names and uv's settings do not, as in a project that was locked before connecting. */
-function foreignIndexes(project: CheckedProject, locations: string): ClientSource[] {
+function foreignIndexes(locks: readonly ProjectFile[], project: CheckedProject, locations: string): ClientSource[] {
   const known = locations.replace(/\/\/[^/"]*@/g, '//')
-  return uvLocks(project).flatMap(({ file, text }) => {
+  return locks.flatMap(({ file, text }) => {
     const named = new Set(text.match(/(?<=\bregistry = ")https?:[^"]+/g))
     const unknown = [...named].filter((address) => !known.includes(address.replace(/\/$/, '')))
     // The members of a workspace may have indexes of their own, which the settings of its root do not show.

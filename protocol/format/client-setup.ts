@@ -133,15 +133,20 @@ export interface ClientTrial extends Omit<ClientQuestion, 'mayFail'> {
   absent?: RegExp
 }
 
+export interface ProjectFile {
+  file: string
+  text: string
+}
+
 /** The folder in which the check runs. */
 export interface CheckedProject {
   folder: string
   /** The URL of the node to which the machine is connected. */
   site: string | undefined
   /** The files of this or another folder whose names match, without their lines of comments. */
-  files(name: RegExp, folder?: string): { file: string; text: string }[]
-  /** The folder itself, unless only one above it in the same checkout has such a file, as the root of a workspace has the lock file. */
-  nearestWith(name: RegExp): string
+  files(name: RegExp, folder?: string): ProjectFile[]
+  /** Like `files`, from the nearest folder of the checkout that has any. The lock file of a workspace lies above its members. */
+  lockFiles(name: RegExp): ProjectFile[]
   /** The distinct URLs of repositories that a text names. */
   addressesIn(text: string): string[]
 }

@@ -235,44 +235,37 @@ describe('clients after cairn connect', () => {
   })
 
   const uv = ofPython('uv')
-  it('uv fails the check exactly when it refuses a lock file that names another index', missing(uv), async () => {
-    const pyproject = '[project]\nname = "app"\nversion = "1"\nrequires-python = ">=3.9"\ndependencies = ["hello"]\n'
-    const { cairn, ...options } = await laptop(
-      { name: 'uv', client: uv, project: { 'pyproject.toml': pyproject } },
-      (await newToken()).value,
+  const pyproject = (name: string, rest: string) =>
+    `[project]\nname = "${name}"\nversion = "1"\nrequires-python = ">=3.9"\n${rest}\n`
+  const NEEDS = 'dependencies = ["hello"]'
+  const workspace = {
+    'pyproject.toml': pyproject('app', '[tool.uv.workspace]\nmembers = ["part"]'),
+    'part/pyproject.toml': pyproject('part', NEEDS),
+  }
+  for (const [place, project, folder] of [
+    ['a project', { 'pyproject.toml': pyproject('app', NEEDS) }, ''],
+    ['a member of a workspace', workspace, 'part'],
+  ] as const)
+    it(
+      `in ${place}, uv fails the check exactly when it refuses a lock file that names another index`,
+      missing(uv),
+      async () => {
+        const { cairn, ...options } = await laptop({ name: 'uv', client: uv, project }, (await newToken()).value)
+        await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'uv'])
+        const cwd = join(options.cwd, folder)
+        const check = () => cairn(['--check'], {}, cwd)
+        const codes = async () => [
+          (await run(uv, ['lock', '--check'], { ...options, cwd })).code === 0,
+          (await check()).code,
+        ]
+        await succeeds(uv, ['lock'], options)
+        assert.deepEqual(await codes(), [true, 0])
+        const lock = await readFile(join(options.cwd, 'uv.lock'), 'utf8')
+        await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
+        assert.deepEqual(await codes(), [false, 8])
+        assert.match((await check()).output, /uv\.lock.*other\.invalid.* unusable: .*run `uv lock`/)
+      },
     )
-    await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'uv'])
-    const codes = async () => [
-      (await run(uv, ['lock', '--check'], options)).code === 0,
-      (await cairn(['--check'])).code,
-    ]
-    await succeeds(uv, ['lock'], options)
-    assert.deepEqual(await codes(), [true, 0])
-    const lock = await readFile(join(options.cwd, 'uv.lock'), 'utf8')
-    await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
-    assert.deepEqual(await codes(), [false, 8])
-    assert.match((await cairn(['--check'])).output, /uv\.lock.*other\.invalid.* unusable: .*run `uv lock`/)
-  })
-
-  it("uv fails the check in a member of a workspace if it refuses the root's lock file", missing(uv), async () => {
-    const named = (name: string) => `[project]\nname = "${name}"\nversion = "1"\nrequires-python = ">=3.9"\n`
-    const project = {
-      'pyproject.toml': `${named('app')}[tool.uv.workspace]\nmembers = ["part"]\n`,
-      'part/pyproject.toml': `${named('part')}dependencies = ["hello"]\n`,
-    }
-    const { cairn, ...options } = await laptop({ name: 'uv', client: uv, project }, (await newToken()).value)
-    await cairn(['--url', fleet.primaryUrl, '--node', 'node-1', '--client', 'uv'])
-    const cwd = join(options.cwd, 'part')
-    const codes = async () => [
-      (await run(uv, ['lock', '--check'], { ...options, cwd })).code === 0,
-      (await cairn(['--check'], {}, cwd)).code,
-    ]
-    await succeeds(uv, ['lock'], options)
-    assert.deepEqual(await codes(), [true, 0])
-    const lock = await readFile(join(options.cwd, 'uv.lock'), 'utf8')
-    await writeFiles(options.cwd, { 'uv.lock': lock.replace(/registry = "[^"]+"/, `registry = "${OTHER}simple"`) })
-    assert.deepEqual(await codes(), [false, 8])
-  })
 
   describe('for a user who may read only one package', () => {
     let token: string

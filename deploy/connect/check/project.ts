@@ -26,14 +26,19 @@ export function checkedProject(folder: string, fleet: KnownFleet, home: string):
       .split('\n')
       .filter((line) => !line.trimStart().startsWith('#'))
       .join('\n')
+  const files: CheckedProject['files'] = (name, place = folder) =>
+    readdirSync(place)
+      .filter((file) => name.test(file))
+      .map((file) => ({ file, text: withoutComments(readSettings(join(place, file))) }))
   return {
     folder,
     site: fleet.connected,
-    files: (name, place = folder) =>
-      readdirSync(place)
-        .filter((file) => name.test(file))
-        .map((file) => ({ file, text: withoutComments(readSettings(join(place, file))) })),
-    nearestWith: (name) => foldersOfProject(folder, home).find((one) => holds(one, name)) ?? folder,
+    files,
+    lockFiles: (name) =>
+      files(
+        name,
+        foldersOfProject(folder, home).find((one) => holds(one, name)),
+      ),
     addressesIn: (text) => [
       ...new Set(text.match(/https?:\/\/[!#-&(-[\]-~[\]]+/g)?.flatMap((url) => repositoryOf(url, fleet))),
     ],

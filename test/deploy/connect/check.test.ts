@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promis
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { accessProblem } from '../../../deploy/connect/check/access.js'
 import { checkedProject } from '../../../deploy/connect/check/project.js'
@@ -248,16 +248,18 @@ describe('the check of a node that is cut off', () => {
   })
 })
 
-describe('the folder of a lock file', () => {
-  it('is the nearest one above that has it, within the Git checkout and below the home folder', async (t) => {
+describe('the lock files that the check reads', () => {
+  it('the check finds a lock file above its folder, but not outside the Git checkout or in the home folder', async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'cairn-lock-'))
     t.after(() => rm(home, { recursive: true }))
     const files = ['a.lock', 'app/a.lock', 'app/part/src/code', 'app/nested/.git/HEAD', 'loose/code']
-    await writeFiles(home, Object.fromEntries(files.map((file) => [file, ''])))
+    await writeFiles(home, Object.fromEntries(files.map((file) => [file, file])))
     const found = ['app/part/src', 'app/nested', 'loose', ''].map((folder) =>
-      relative(home, checkedProject(join(home, folder), { sites: [] }, home).nearestWith(/^a\.lock$/)),
+      checkedProject(join(home, folder), { sites: [] }, home)
+        .lockFiles(/^a\.lock$/)
+        .map(({ text }) => text),
     )
-    assert.deepEqual(found, ['app', 'app/nested', 'loose', ''])
+    assert.deepEqual(found, [['app/a.lock'], [], [], ['a.lock']])
   })
 })
 

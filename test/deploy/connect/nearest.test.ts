@@ -70,7 +70,7 @@ describe('the nearest node', () => {
     assert.deepEqual(await tried({ far: { ms: 21 } }, { current: FAR }), [FAR])
   })
 
-  it('a near address is measured until a busy machine has had a quiet moment, and a far one only four times', async () => {
+  it('the round trip is the fastest of 24 samples for a near address, and of four for a far one', async () => {
     const measured = async (timeOf: (count: number) => number) => {
       let count = 0
       const { ms, reply } = await fastestOf(async () => ({ ms: timeOf(++count), reply: count }))
