@@ -21,6 +21,17 @@ export function duration(ms: number): string {
   return `${Math.floor(seconds / 86_400)}${JOINT}days`
 }
 
+/** For example '0.4 ms', '35 ms' or '1.2 s'. */
+export function milliseconds(ms: number): string {
+  if (ms >= 999.5) return `${Number((ms / 1000).toFixed(1))}${JOINT}s`
+  return `${Number(ms.toFixed(ms < 10 ? 1 : 0))}${JOINT}ms`
+}
+
+/** `share`: from 0 to 1. It is rounded down, so that only the whole is 100 %. */
+export function percent(share: number): string {
+  return `${Math.floor(100 * share + 1e-9)}${JOINT}%`
+}
+
 export function count(value: number, noun: string, plural = `${noun}s`): string {
   return `${grouped(value)} ${value === 1 ? noun : plural}`
 }

@@ -178,7 +178,7 @@ it('a page of the console has no way to anything but REST, and describes no repl
     .filter(({ path }) => path.startsWith('admin/pages/'))
     .flatMap(({ path, imports }) =>
       imports
-        .filter((target) => !target.startsWith('admin/pages/') && !allowed.has(target) && !isReply(target))
+        .filter((target) => !/^admin\/(pages|charts)\//.test(target) && !allowed.has(target) && !isReply(target))
         .filter((target) => !parsesFile(path, target))
         .map((target) => `${path} -> ${target}`),
     )

@@ -2,23 +2,10 @@
 export const OPERATIONS = `
 :root { --s1: #2f7d68; --s2: #4a86c5; --s3: #b07d1a; --s4: #a8517c; }
 @media (prefers-color-scheme: dark) { :root { --s1: #5fb89f; --s2: #74aee6; --s3: #d6a845; --s4: #d784ab; } }
-.charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr)); gap: .9rem; margin: 0 0 2.25rem; }
-.figures:has(+ .charts) { margin-bottom: .9rem; }
-.charts .card { margin: 0; min-width: 0; }
-.charts h2 { margin: 0; font-size: .8125rem; font-weight: 500; letter-spacing: 0; color: var(--soft); }
-.charts .note { margin: 0 0 .8rem; font-size: .8125rem; }
 .chart { display: block; width: 100%; height: 4rem; border-bottom: 1px solid var(--line); }
 .chart.share { height: .7rem; border: 0; border-radius: .35rem; background: var(--raised); }
 .s1 { fill: var(--s1); background: var(--s1); } .s2 { fill: var(--s2); background: var(--s2); }
 .s3 { fill: var(--s3); background: var(--s3); } .s4 { fill: var(--s4); background: var(--s4); }
-.legend { list-style: none; margin: .6rem 0 0; padding: 0; font-size: .8125rem; }
-.legend li { overflow-wrap: anywhere; }
-.legend strong { float: right; font-weight: 600; font-variant-numeric: tabular-nums; }
-.key { display: inline-block; width: .65rem; height: .65rem; margin-right: .45rem; border-radius: .15rem; }
-.charts details { border: 0; margin: .6rem 0 0; background: none; font-size: .8125rem; }
-.charts details > summary { padding: .15rem 0; color: var(--soft); }
-.charts details > .scroll { margin: .4rem 0 0; max-height: 16rem; overflow: auto; }
-.charts th, .charts td { padding: .3rem .6rem; font-size: .8125rem; min-width: 0; white-space: nowrap; }
 .alarms { padding: .8rem 1rem; border-radius: var(--radius); background: var(--wait-ground); }
 .alarms h2 { font-size: 1rem; margin: 0 0 .3rem; }
 .alarms ul { margin: 0; padding-left: 1.1rem; }

@@ -2,6 +2,7 @@
  * The console's style sheet. It is served as a separate file because the content security policy forbids inline styles. Here: colours, text and
  * controls, and the frame around every page.
  */
+import { CHARTS } from './charts.js'
 import { MANUAL } from './manual.js'
 import { NODES } from './nodes.js'
 import { OPERATIONS } from './operations.js'
@@ -258,4 +259,4 @@ ul.shortcuts { display: none; position: absolute; top: 100%; left: 0; z-index: 3
   .find { flex-basis: 8rem; }
   main { padding: 1.5rem 1.5rem 3rem; }
 }
-${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${PROTECTION}${MANUAL}`
+${SEARCH}${PACKAGES}${REPOSITORIES}${NODES}${PEOPLE}${OPERATIONS}${CHARTS}${PROTECTION}${MANUAL}`
