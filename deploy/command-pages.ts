@@ -9,7 +9,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'people/machines': ['login', 'logout', 'machine'],
   'operating/load-test': ['bench'],
   'clients/oci': ['repo mirror'],
-  'clients/generic': ['put', 'get', 'ls', 'rm'],
+  'clients/generic': ['put', 'get', 'list', 'remove'],
   'repositories/repositories': ['repo'],
   'repositories/virtual-repositories': ['repo members'],
   'repositories/upstream-failures': ['upstream'],

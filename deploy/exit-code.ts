@@ -1,4 +1,5 @@
-/** Exit codes of the program. They are documented in `cairn --help`, and their meaning never changes. */
+/** Exit codes of the program. They are documented in `cairn help --all`, and their meaning never changes. */
+import { CommanderError } from 'commander'
 import { RegistryError } from '../protocol/runtime/errors.js'
 
 export const EXIT = {
@@ -26,6 +27,7 @@ export function usageError(sentence: string, cause?: unknown): RegistryError {
 }
 
 export function exitCodeOf(error: unknown): number {
+  if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
   if (!(error instanceof RegistryError)) return EXIT.failed
   if (error.code === 'usage') return EXIT.usage
   switch (error.kind) {

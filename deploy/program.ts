@@ -1,7 +1,6 @@
-/** The commands of `cairn`, and the handling of their errors. */
+/** The commands of `cairn` in the groups of its help, and how a command line is run. */
 
 import { type AddHelpTextContext, Command, CommanderError } from 'commander'
-import { RegistryError } from '../protocol/runtime/errors.js'
 import { manualPath } from '../protocol/runtime/manual.js'
 import { pageOfCommand } from './command-pages.js'
 import { loginCommand, logoutCommand, machineCommand, whoamiCommand } from './commands/account.js'
@@ -19,7 +18,7 @@ import { doctorCommand } from './commands/doctor.js'
 import { downgradeCommand } from './commands/downgrade.js'
 import { explainCommand } from './commands/explain.js'
 import { exportCommand } from './commands/export.js'
-import { getCommand, lsCommand, putCommand, rmCommand } from './commands/files.js'
+import { getCommand, listCommand, putCommand, removeCommand } from './commands/files.js'
 import { providerCommand, trustCommand } from './commands/identity.js'
 import { importCommand } from './commands/import.js'
 import { jobCommand } from './commands/job.js'
@@ -58,96 +57,107 @@ import { verifyCommand } from './commands/verify.js'
 import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
-import { EXIT, EXIT_HELP, exitCodeOf } from './exit-code.js'
+import { EXIT, exitCodeOf } from './exit-code.js'
+import { failureJson, failureText } from './failure.js'
+import { EVERYDAY, helpLayout } from './help.js'
 import { IS_SMALL_CLIENT, refuseIfForServers } from './small-client/edition.js'
 import { sayIfOutdated } from './small-client/outdated.js'
 import { registryUrl, type Terminal } from './terminal.js'
+import { unifyVerbs } from './verbs.js'
 import { programVersion } from './version.js'
 
 /** `ended`: called with an exit code that is no error of this program, such as that of a command run by `cairn run`. */
 export function program(terminal: Terminal, ended: (code: number) => void = () => undefined): Command {
-  const cairn = new Command('cairn')
-    .description('A distributed artifact registry.')
-    .version(programVersion())
-    .enablePositionalOptions()
-    .addHelpText(
-      'after',
-      `\nSettings: \`cairn config\`. Registry of the client commands: --url or CAIRN_URL.\n${EXIT_HELP}`,
-    )
-  const commands = [
-    upCommand(terminal),
-    primaryCommand(terminal),
-    nodeCommand(terminal),
-    runCommand(terminal, ended),
-    connectCommand(terminal, ended),
-    loginCommand(terminal),
-    logoutCommand(terminal),
-    whoamiCommand(terminal),
-    putCommand(terminal),
-    getCommand(terminal),
-    lsCommand(terminal),
-    rmCommand(terminal),
-    uploadCommand(terminal),
-    importCommand(terminal, ended),
-    applyCommand(terminal, ended),
-    repoCommand(terminal),
-    protectionCommand(terminal),
-    quarantineCommand(terminal),
-    stageCommand(terminal),
-    releaseCommand(terminal),
-    whoUsesCommand(terminal, ended),
-    assessCommand(terminal, ended),
-    lockFileCommand(terminal),
-    sbomCommand(terminal),
-    buildCommand(terminal),
-    signaturesCommand(terminal),
-    trustRootCommand(terminal),
-    ruleCommand(terminal),
-    safeguardsCommand(terminal),
-    advisoryCommand(terminal, ended),
-    upstreamCommand(terminal),
-    tokenCommand(terminal),
-    machineCommand(terminal),
-    leaseCommand(terminal),
-    providerCommand(terminal),
-    trustCommand(terminal),
-    userCommand(terminal),
-    groupCommand(terminal),
-    roleCommand(terminal),
-    projectCommand(terminal),
-    grantCommand(terminal),
-    explainCommand(terminal),
-    accessCommand(terminal),
-    prefetchCommand(terminal),
-    readyCommand(terminal),
-    verifyCommand(terminal),
-    auditCommand(terminal),
-    logCommand(terminal),
-    recoveryCommand(terminal),
-    rescueCommand(terminal, ended),
-    backupCommand(terminal, ended),
-    downgradeCommand(terminal),
-    exportCommand(terminal),
-    usageCommand(terminal),
-    retentionCommand(terminal),
-    jobCommand(terminal),
-    webhookCommand(terminal),
-    pluginCommand(terminal),
-    notifyCommand(terminal),
-    storageCommand(terminal),
-    statusCommand(terminal),
-    doctorCommand(terminal, ended),
-    configCommand(terminal),
-    versionCommand(terminal),
-    updateCommand(terminal),
-    completionCommand(terminal, () => cairn),
-    benchCommand(terminal),
-  ]
-  for (const command of commands) cairn.addCommand(command)
-  for (const command of everyCommand(cairn))
-    command
-      .exitOverride()
-      .configureOutput({ writeOut: (text) => terminal.out.write(text), writeErr: (text) => terminal.err.write(text) })
+  const cairn = new Command('cairn').version(programVersion()).enablePositionalOptions()
+  const groups = {
+    [EVERYDAY]: [
+      loginCommand(terminal),
+      connectCommand(terminal, ended),
+      uploadCommand(terminal),
+      repoCommand(terminal),
+      tokenCommand(terminal),
+      statusCommand(terminal),
+    ],
+    Files: [putCommand(terminal), getCommand(terminal), listCommand(terminal), removeCommand(terminal)],
+    Repositories: [
+      upstreamCommand(terminal),
+      usageCommand(terminal),
+      retentionCommand(terminal),
+      explainCommand(terminal),
+      verifyCommand(terminal),
+    ],
+    Releases: [releaseCommand(terminal), stageCommand(terminal), buildCommand(terminal), sbomCommand(terminal)],
+    Protection: [
+      protectionCommand(terminal),
+      whoUsesCommand(terminal, ended),
+      assessCommand(terminal, ended),
+      quarantineCommand(terminal),
+      ruleCommand(terminal),
+      advisoryCommand(terminal, ended),
+      safeguardsCommand(terminal),
+      signaturesCommand(terminal),
+      trustRootCommand(terminal),
+      lockFileCommand(terminal),
+      pluginCommand(terminal),
+    ],
+    People: [
+      userCommand(terminal),
+      groupCommand(terminal),
+      roleCommand(terminal),
+      projectCommand(terminal),
+      grantCommand(terminal),
+      accessCommand(terminal),
+      providerCommand(terminal),
+      trustCommand(terminal),
+      auditCommand(terminal),
+    ],
+    Nodes: [
+      nodeCommand(terminal),
+      runCommand(terminal, ended),
+      prefetchCommand(terminal),
+      readyCommand(terminal),
+      leaseCommand(terminal),
+    ],
+    Operating: [
+      upCommand(terminal),
+      primaryCommand(terminal),
+      applyCommand(terminal, ended),
+      configCommand(terminal),
+      doctorCommand(terminal, ended),
+      jobCommand(terminal),
+      storageCommand(terminal),
+      webhookCommand(terminal),
+      logCommand(terminal),
+      benchCommand(terminal),
+    ],
+    Data: [
+      backupCommand(terminal, ended),
+      recoveryCommand(terminal),
+      rescueCommand(terminal, ended),
+      downgradeCommand(terminal),
+      importCommand(terminal, ended),
+      exportCommand(terminal),
+    ],
+    Yours: [
+      whoamiCommand(terminal),
+      logoutCommand(terminal),
+      machineCommand(terminal),
+      notifyCommand(terminal),
+      versionCommand(terminal),
+      updateCommand(terminal),
+      completionCommand(terminal, () => cairn),
+    ],
+  }
+  for (const [title, commands] of Object.entries(groups))
+    for (const command of commands) cairn.addCommand(command.helpGroup(title))
+  for (const command of everyCommand(cairn)) {
+    unifyVerbs(command)
+    command.exitOverride().configureOutput({
+      writeOut: (text) => terminal.out.write(text),
+      writeErr: (text) => terminal.err.write(text),
+      outputError: () => undefined,
+    })
+  }
   if (IS_SMALL_CLIENT) everyCommand(cairn).forEach(refuseIfForServers)
   return cairn
 }
@@ -155,30 +165,40 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
 /** Runs a command line (without node and script), and returns the exit code. This is the only place that prints errors. */
 export async function runProgram(args: readonly string[], terminal: Terminal): Promise<number> {
   let code: number = EXIT.ok
-  // Commander's own help knows only the first word of a command such as `backup create`.
-  const line = args[0] === 'help' && args.length > 2 ? [...args.slice(1), '--help'] : [...args]
   let help: AddHelpTextContext | undefined
+  let failure: string | undefined
+  // A command line that cannot be parsed may ask for JSON, too.
+  let wantsJson = args.slice(0, args.includes('--') ? args.indexOf('--') : undefined).includes('--json')
   try {
-    await program(terminal, (other) => {
+    const cairn = program(terminal, (other) => {
       code = other
     })
+    for (const command of everyCommand(cairn)) command.configureHelp(helpLayout(args.includes('--all')))
+    await cairn
+      .hook('preAction', (_, command) => {
+        wantsJson = command.opts().json === true
+      })
       .addHelpText('afterAll', (shown) => {
         help = shown
         return ''
       })
-      .parseAsync(line, { from: 'user' })
-    return code
+      .parseAsync(withHelpAsOption(args), { from: 'user' })
   } catch (error) {
-    if (help) await printManualLink(help, terminal)
-    // Commander throws for --help and --version too, and has printed its message already.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
-    terminal.err.write(`cairn: ${sentenceOf(error, terminal)}\n`)
-    if (error instanceof RegistryError && error.manualUrl && !error.message.includes(error.manualUrl))
-      terminal.err.write(`See ${error.manualUrl}\n`)
-    return exitCodeOf(error)
-  } finally {
-    if (IS_SMALL_CLIENT && line[0] !== 'update') sayIfOutdated(terminal)
+    code = exitCodeOf(error)
+    // Commander throws for --help and --version, too.
+    if (help && error instanceof CommanderError) await printManualLink(help, terminal)
+    else if (code !== EXIT.ok) failure = (wantsJson ? failureJson : failureText)(error, terminal)
   }
+  if (IS_SMALL_CLIENT && args[0] !== 'update') sayIfOutdated(terminal)
+  if (failure !== undefined) terminal.err.write(`${failure}\n`)
+  return code
+}
+
+/** Commander's own command `help` knows only the first word of a command such as `backup create`. */
+function withHelpAsOption(args: readonly string[]): string[] {
+  const words = args.slice(1).filter((word) => word !== '--all')
+  if (args[0] !== 'help') return [...args]
+  return words.length > 1 ? [...words, '--help'] : ['help', ...words]
 }
 
 /** Ends a help text with its page at the configured registry. Commander cannot do this itself, because it does not wait for settings to be read. */
@@ -191,12 +211,4 @@ async function printManualLink({ command, error }: AddHelpTextContext, terminal:
 
 function everyCommand(command: Command): Command[] {
   return [command, ...command.commands.flatMap(everyCommand)]
-}
-
-/** In CI and development, an unexpected error is shown with its stack, since it is a bug. */
-function sentenceOf(error: unknown, { environment }: Terminal): string {
-  if (error instanceof RegistryError) return error.message
-  if (!(error instanceof Error)) return String(error)
-  if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return 'The disk is full; free some space and try again'
-  return environment.CI || environment.NODE_ENV === 'development' ? (error.stack ?? error.message) : error.message
 }

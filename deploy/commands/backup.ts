@@ -82,7 +82,7 @@ export function backupCommand(terminal: Terminal, ended: (code: number) => void)
       if (repository === undefined || recoveryKeyFile === undefined) await restore(folder, flags, terminal, ended)
       else await restoreRepository(repository, { ...flags, recoveryKeyFile }, terminal, ended)
     })
-  for (const one of command.commands) addSettings(one, 'primary')
+  for (const one of command.commands) addSettings(one, 'primary', ['data'])
   return command
 }
 

@@ -22,7 +22,7 @@ export function downgradeCommand(terminal: Terminal): Command {
     .option('--recovery-key-file <file>', 'recovery key of the registry, so that nodes follow')
     .option('--dry-run', 'only list what was published since; the primary may run')
     .option('--json', 'print JSON')
-  return addSettings(command, 'primary').action((flags: Flags) => run(flags, terminal))
+  return addSettings(command, 'primary', ['data']).action((flags: Flags) => run(flags, terminal))
 }
 
 async function run(flags: Flags, terminal: Terminal): Promise<void> {

@@ -1,4 +1,4 @@
-/** `cairn put`, `get`, `ls`, `rm`. */
+/** `cairn put`, `get`, `list`, `remove`. */
 
 import { once } from 'node:events'
 import { stat } from 'node:fs/promises'
@@ -95,8 +95,8 @@ async function destinationOf(name: string, output: string | undefined, terminal:
   return isFolder ? join(given, name) : given
 }
 
-export function lsCommand(terminal: Terminal): Command {
-  return clientCommand('ls', 'list repositories, or the files of one')
+export function listCommand(terminal: Terminal): Command {
+  return clientCommand('list', 'list repositories, or the files of one')
     .argument('[target]', 'repository, or repository/prefix')
     .option('--limit <number>', 'most entries to list', wholeNumber(1, MAX_LISTED))
     .action(async (text: string | undefined, flags: ClientFlags & { limit?: number }) => {
@@ -117,8 +117,11 @@ export function lsCommand(terminal: Terminal): Command {
     })
 }
 
-export function rmCommand(terminal: Terminal): Command {
-  return clientCommand('rm', 'remove a file, with the version that it belongs to; the path can never get other bytes')
+export function removeCommand(terminal: Terminal): Command {
+  return clientCommand(
+    'remove',
+    'remove a file, with the version that it belongs to; the path can never get other bytes',
+  )
     .argument('<target>', 'repository/path, or a URL')
     .action(async (text: string, flags: ClientFlags) => {
       const target = parseTarget(text)

@@ -54,7 +54,7 @@ export function notifyCommand(terminal: Terminal): Command {
       summary: 'send yourself a test mail, or a test message to the channel of a subscription',
       says: ({ sent_to }) => `Sent a test message to ${sent_to}`,
     }),
-    rest('delete <id>', 'DELETE /subscriptions/{id}', { summary: 'end a subscription' }),
+    rest('remove <id>', 'DELETE /subscriptions/{id}', { summary: 'end a subscription' }),
     rest('leave <id>', 'PATCH /subscriptions/{id}', {
       summary: "stop a group's messages for you alone",
       fields: { has_left: true },

@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { bytesIn } from '../../protocol/runtime/amount.js'
 import { bytes } from '../config/kinds.js'
 import { KEYS, optionOf, type ProgramPart, SETTINGS, type SettingDefinition, variableOf } from '../config/table.js'
+import { INHERITED } from '../help.js'
 
 /** A command that talks to a registry. */
 export function clientCommand(name: string, summary: string): Command {
@@ -12,17 +13,21 @@ export function clientCommand(name: string, summary: string): Command {
     .option('--url <url>', 'registry (CAIRN_URL)')
 }
 
-/** Adds an option for every setting of a part. Secrets are left out, since everybody on the machine can see a command line. */
-export function addSettings(command: Command, part: ProgramPart): Command {
+/**
+ * Adds an option for every setting of a part. Secrets are left out, since everybody on the machine can see a command line.
+ * `shown`: the only settings that the help shows without `--all`.
+ */
+export function addSettings(
+  command: Command,
+  part: ProgramPart,
+  shown: readonly (typeof KEYS)[number][] = KEYS,
+): Command {
   for (const key of KEYS) {
     const setting: SettingDefinition<unknown> = SETTINGS[key]
     if (!setting.parts.includes(part) || (setting.secret && key !== 'join')) continue
-    command.addOption(
-      new Option(
-        `${optionOf(key)} <${placeholder(key)}>`,
-        `${setting.help} (${variableOf(key)}; ${defaultOf(setting, part)})`,
-      ),
-    )
+    const about = `${setting.help} (${variableOf(key)}; ${defaultOf(setting, part)})`
+    const option = new Option(`${optionOf(key)} <${placeholder(key)}>`, about)
+    command.addOption(shown.includes(key) ? option : option.helpGroup(INHERITED))
   }
   return command
 }

@@ -59,7 +59,7 @@ export function projectCommand(terminal: Terminal): Command {
       fields: { limit: 1000 },
       columns: TOKEN_COLUMNS,
     }),
-    rest('delete <key>', 'DELETE /projects/{key}', {
+    rest('remove <key>', 'DELETE /projects/{key}', {
       summary: 'remove a project without repositories, and its service accounts',
     }),
   ])

@@ -131,12 +131,12 @@ export function repoCommand(terminal: Terminal): Command {
         return fieldTable(withFormerFields(FORMER_RULE_NAMES, fields))
       },
     }),
-    rest('delete <key>', 'DELETE /repositories/{key}', {
+    rest('remove <key>', 'DELETE /repositories/{key}', {
       summary: 'remove a repository and everything in it',
       options: { '--yes': { about: 'confirm that everything in it is removed', field: null, required: true } },
     }),
     rest('snapshot <key> <name>', 'POST /repositories/{key}/snapshots', {
-      summary: 'keep what a repository offers now, read-only under a name; `cairn repo delete NAME` removes it',
+      summary: 'keep what a repository offers now, read-only under a name; `cairn repo remove NAME` removes it',
       options: { '--description <text>': '' },
       says: ({ url, has_upstream, warning }, { key, name }) =>
         [

@@ -34,7 +34,7 @@ export function rescueCommand(terminal: Terminal, ended: (code: number) => void)
     .option('--restored', 'the primary was restored from a backup that is older than the data of the nodes')
     .option('--wait <seconds>', 'how long to wait for nodes to reconnect', wholeNumber(0, 86_400), 60)
     .option('--json', 'print JSON')
-  return addSettings(command, 'primary').action(async (flags: Flags) => {
+  return addSettings(command, 'primary', ['data']).action(async (flags: Flags) => {
     const recovery = parseRecoveryKey(await readTextFile(flags.recoveryKeyFile, terminal))
     const nodes = flags.node.map(originOf)
     const { values } = await settingsFor('primary', typedSettings({ ...flags }), terminal)

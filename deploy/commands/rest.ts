@@ -32,7 +32,6 @@ export interface RestCommand extends CommandDetails<object, NamedValues, object>
 
 export interface CommandDetails<Reply, Sent, Item = ItemIn<Reply>> {
   summary: string
-  alias?: string
   /** Descriptions of arguments that do not explain themselves. */
   arguments?: Readonly<Record<string, string>>
   options?: Options
@@ -97,7 +96,6 @@ function restCommand(entry: RestCommand, terminal: Terminal): Command {
   const [name = '', ...words] = entry.command.split(' ')
   if (words.length < parametersOf(entry.route).length) throw new Error(`${entry.command} cannot fill ${entry.route}`)
   const command = clientCommand(name, entry.summary)
-  if (entry.alias !== undefined) command.alias(entry.alias)
   for (const word of words) command.argument(word, entry.arguments?.[word.replace(/\W/g, '')])
   const options = Object.entries(entry.options ?? {}).flatMap(([flags, details]) =>
     withFormerOption(optionOf(flags, details)),

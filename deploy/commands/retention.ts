@@ -104,7 +104,7 @@ function add(terminal: Terminal): Command {
 }
 
 function drop(terminal: Terminal): Command {
-  return policyCommand('drop', 'remove a rule')
+  return policyCommand('remove', 'remove a rule')
     .argument('<rule>', 'name of the rule')
     .action(async (key: string, rule: string, flags: PolicyFlags) => {
       await change(terminal, key, flags, (policy) => {

@@ -24,31 +24,33 @@ export function upCommand(terminal: Terminal): Command {
     .description('run a primary with nodes on this machine, until Ctrl-C')
     .option('--nodes <count>', 'number of nodes', wholeNumber(0, MAX_NODES), DEFAULT_NODES)
     .option('--json', 'print JSON')
-  return addSettings(command, 'up').action(async (flags: { nodes: number; json?: boolean }) => {
-    const options = typedSettings({ ...flags })
-    const { values } = await settingsFor('up', options, terminal)
-    await loadFormats(values)
-    const [{ up }, { plan }, welcome, { machineUpstreams, privateAddresses }] = await Promise.all([
-      import('../up.js'),
-      import('../up/plan.js'),
-      import('../up/welcome.js'),
-      import('../up/machine-upstreams.js'),
-    ])
-    const { environment, home } = terminal
-    const upstreams = await machineUpstreams(environment, home)
-    const allowed = await privateAddresses(upstreams)
-    if (values.upstreamAllow.length === 0 && allowed.length > 0) options.upstreamAllow = allowed.join(',')
-    await up({
-      plan: plan({ values, nodes: flags.nodes, options, environment }),
-      host: values.host,
-      program: [built('deploy/cairn.js')],
-      upstreams,
-      adminPassword: values.adminPassword,
-      ready: (said) =>
-        terminal.out.write(flags.json ? `${JSON.stringify(welcome.welcomeJson(said))}\n` : welcome.welcomeText(said)),
-      report: (sentence) => terminal.err.write(`cairn: ${sentence}\n`),
-    })
-  })
+  return addSettings(command, 'up', ['data', 'host', 'port']).action(
+    async (flags: { nodes: number; json?: boolean }) => {
+      const options = typedSettings({ ...flags })
+      const { values } = await settingsFor('up', options, terminal)
+      await loadFormats(values)
+      const [{ up }, { plan }, welcome, { machineUpstreams, privateAddresses }] = await Promise.all([
+        import('../up.js'),
+        import('../up/plan.js'),
+        import('../up/welcome.js'),
+        import('../up/machine-upstreams.js'),
+      ])
+      const { environment, home } = terminal
+      const upstreams = await machineUpstreams(environment, home)
+      const allowed = await privateAddresses(upstreams)
+      if (values.upstreamAllow.length === 0 && allowed.length > 0) options.upstreamAllow = allowed.join(',')
+      await up({
+        plan: plan({ values, nodes: flags.nodes, options, environment }),
+        host: values.host,
+        program: [built('deploy/cairn.js')],
+        upstreams,
+        adminPassword: values.adminPassword,
+        ready: (said) =>
+          terminal.out.write(flags.json ? `${JSON.stringify(welcome.welcomeJson(said))}\n` : welcome.welcomeText(said)),
+        report: (sentence) => terminal.err.write(`cairn: ${sentence}\n`),
+      })
+    },
+  )
 }
 
 export function primaryCommand(terminal: Terminal): Command {

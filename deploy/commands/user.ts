@@ -77,10 +77,7 @@ export function userCommand(terminal: Terminal): Command {
       fields: { is_disabled: false },
       says: (_, { name }) => `Enabled ${name}`,
     }),
-    rest('delete <name>', 'DELETE /users/{username}', {
-      summary: 'remove a user with their tokens and grants',
-      alias: 'remove',
-    }),
+    rest('remove <name>', 'DELETE /users/{username}', { summary: 'remove a user with their tokens and grants' }),
   ])
 }
 

@@ -32,7 +32,7 @@ export function webhookCommand(terminal: Terminal): Command {
         return `${secretText(changed)}\n${old}`
       },
     }),
-    operation(webhookResource, 'delete', 'delete <name>'),
+    operation(webhookResource, 'delete', 'remove <name>'),
     operation(webhookResource, 'test', 'test <name>', { says: fieldTable, after: refuseFailed }),
     operation(deliveryResource, 'list', 'deliveries <name>', {
       options: {

@@ -12,6 +12,7 @@ import { jsonIn } from '../../protocol/runtime/reading/json-in.js'
 import type { PartName } from '../claim.js'
 import { optionOf, SETTINGS } from '../config/table.js'
 import { EXIT } from '../exit-code.js'
+import { record } from '../json-record.js'
 import { built } from '../root.js'
 import { type Terminal, tokenIfAny } from '../terminal.js'
 import { checkDropIns } from './drop-ins.js'
@@ -110,7 +111,8 @@ async function examineService(
     execFile(program, args, { cwd: state, env, ...LIMITS }, (error, out, err) => {
       const bundle = outputShape.safeParse(jsonIn(out)).data
       if (bundle) return done({ findings: bundle.findings, bundle, ...(error && { code: Number(error.code) }) })
-      const text = `The ${part} was not examined as the user ${user}: ${err.trim().split('\n')[0] || reasonOf(error)}`
+      const said = record(jsonIn(err)).error ?? err
+      const text = `The ${part} was not examined as the user ${user}: ${String(said).trim().split('\n')[0] || reasonOf(error)}`
       const remedy = `Run \`systemd-run --pty --uid ${user} -p EnvironmentFile=${file} cairn doctor\``
       done(obstacle(text, remedy, EXIT.failed))
     }),

@@ -216,7 +216,7 @@ except ArtifactoryException as error: print(error)`
     assert.equal(await succeeds(NEXUS3, ['list', 'all/nx/sub/'], options), 'nx/sub/d.txt\nnx/sub/deep/e.log\n')
     await succeeds(NEXUS3, ['download', 'Old.Files/nx/', 'from-nexus/'], options)
     await assertDownloaded('from-nexus/nx')
-    assert.match(await fails(NEXUS3, ['delete', 'Old.Files/nx/a.txt'], options), /cairn rm/)
+    assert.match(await fails(NEXUS3, ['delete', 'Old.Files/nx/a.txt'], options), /cairn remove/)
     assert.match(await fails(NEXUS3, ['repository', 'list'], options), /cairn repo/)
   })
 })

@@ -473,16 +473,30 @@ describe('exit codes', () => {
       assert.equal((await run(...args)).code, 2)
     })
 
-  it('help lists the options of a command with two words', async () => {
-    const { code, out } = await run('help', 'backup', 'create')
-    assert.equal(code, 0)
-    assert.match(out, /^Usage: cairn backup create .*--full/s)
+  it('under --json, an error is one line of JSON on standard error, with the same exit code', async () => {
+    const refusal = { detail: 'It is "full"', code: 'quota_exceeded', documentation_url: 'https://cairn.example/docs' }
+    registry.intercept = (_request, reply) => Boolean(json(reply, 409, refusal))
+    const { detail: error, ...others } = refusal
+    const { code, out, err } = await run('whoami', '--json')
+    assert.deepEqual([code, out, JSON.parse(err)], [5, '', { error, ...others, exit_code: 5 }])
+    assert.equal(err.split('\n').length, 2)
   })
 
-  it('help exits with 0', async () => {
-    const { code, out } = await run('--help')
-    assert.equal(code, 0)
-    assert.match(out, /Exit codes: 0 done/)
+  for (const [line, error] of [
+    ['repo craete --json', "unknown command 'craete' (Did you mean create?)"],
+    ['repo show --json', "missing required argument 'key'"],
+    ['whoami --loud --json', "unknown option '--loud'"],
+    ['node create --uses 3 --json', '--uses and --days are for a join key: add --ephemeral'],
+  ] as const)
+    it(`the usage error of "cairn ${line}" is JSON`, async () => {
+      const { code, out, err } = await run(...line.split(' '))
+      assert.deepEqual([code, out, JSON.parse(err)], [2, '', { error, code: 'usage', exit_code: 2 }])
+    })
+
+  it('an error stays text if --json is only a value, or follows --', async () => {
+    registry.intercept = (_request, reply) => Boolean(json(reply, 409, { detail: 'because' }))
+    assert.equal((await run('repo', 'update', 'a', '--description', '--json')).err, 'cairn: because\n')
+    assert.equal((await run('whoami', '--loud', '--', '--json')).err, "error: unknown option '--loud'\n")
   })
 })
 

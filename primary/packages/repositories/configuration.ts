@@ -223,7 +223,7 @@ async function whyKept(key: string, { metadata, storage }: RepositoryConfigurati
   if (scope === undefined) return undefined
   for (const table of ['file', 'version'] as const)
     for await (const { value } of storage.rows.scan(table, scope, {}))
-      if (!isIndexSet(value.package)) return `It has contents; \`cairn repo delete ${key}\` removes it with them`
+      if (!isIndexSet(value.package)) return `It has contents; \`cairn repo remove ${key}\` removes it with them`
   const stage = metadata.accessAll('stage').find(({ repositories }) => repositories.includes(key))
   return stage && `It belongs to the stage ${stage.id}`
 }

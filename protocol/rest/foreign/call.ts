@@ -44,7 +44,7 @@ export interface ForeignProduct {
   error: (sentence: string, status: number) => Reply
 }
 
-export const OWN_SEARCH = 'Search with GET /api/v1/search/artifacts, or list files with "cairn ls"'
+export const OWN_SEARCH = 'Search with GET /api/v1/search/artifacts, or list files with "cairn list"'
 
 /** The status is 400: clients take 404 for an empty result, and retry after 501. */
 export function notOffered(what: string, instead: string): RegistryError {

@@ -297,7 +297,7 @@ describe('the interfaces of Artifactory and Nexus', () => {
     const refusal = async (method: string) =>
       (await send('/artifactory/js/a/-/a-1.0.0.zip', 'admin', { method })).text()
     assert.match(await refusal('PUT'), /cairn upload/)
-    assert.match(await refusal('DELETE'), /cairn rm/)
+    assert.match(await refusal('DELETE'), /cairn remove/)
   })
 
   it('storage describes files and folders, and computes the checksums that were not recorded', async () => {

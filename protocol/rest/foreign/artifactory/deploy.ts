@@ -44,7 +44,7 @@ export function unsupportedWriteError({ method }: HttpRequest, { format }: Reque
   const instead =
     method === 'PUT'
       ? 'Publish with the package client, or with "cairn upload KEY FILE"'
-      : 'Remove a version with "cairn rm KEY/PATH"'
+      : 'Remove a version with "cairn remove KEY/PATH"'
   return notOffered(`${method} at this path in ${format.name} repositories`, instead)
 }
 

@@ -54,6 +54,6 @@ function refuseOtherFiles(named: string, removed: readonly string[]): void {
   if (removed.some((path) => path !== named && !path.startsWith(`${named}.`)))
     throw notOffered(
       'deleting one file of a version that has others',
-      'Remove the whole version with "cairn rm KEY/PATH"',
+      'Remove the whole version with "cairn remove KEY/PATH"',
     )
 }

@@ -24,7 +24,7 @@ export async function namesTopFolder(
   if ((await firstAt(name)) !== name) return true
   throw new RegistryError(
     'conflict',
-    `${name} is both a file and a folder in ${key}, and jf does not say which one it means. Remove the file with "cairn rm KEY/PATH", or the folder's files with "jf rt delete KEY/PATH/"`,
+    `${name} is both a file and a folder in ${key}, and jf does not say which one it means. Remove the file with "cairn remove KEY/PATH", or the folder's files with "jf rt delete KEY/PATH/"`,
   )
 }
 

@@ -22,7 +22,7 @@ export const nexus: ForeignProduct = {
     { method: 'POST', path: /^\/script\/nexus3-cli-repository-get\/run$/, handle: describeRepository },
   ],
   instead: [
-    [/^\/(?:components|assets)\b/, 'Remove a version with "cairn rm KEY/PATH", or old ones with "cairn retention"'],
+    [/^\/(?:components|assets)\b/, 'Remove a version with "cairn remove KEY/PATH", or old ones with "cairn retention"'],
     [/^\/(?:search|artifact|lucene)\b/, OWN_SEARCH],
     [/^\/(?:repositor|script\/nexus3-cli-repository)/, 'Use "cairn repo" or /api/v1/repositories'],
     [/^\/(?:cleanup|script\/nexus3-cli-cleanup)/, 'Use "cairn retention"'],
