@@ -7,9 +7,9 @@ import { readFile } from 'node:fs/promises'
 import { dirname, resolve as resolvePath } from 'node:path'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { describeJsonError } from '../../protocol/runtime/json-error.js'
+import { nearest } from '../../protocol/runtime/nearest.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { usageError } from '../exit-code.js'
-import { nearest } from './nearest.js'
 import { FILE_VARIABLES } from './secret-files.js'
 import {
   KEYS,

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { configRows } from '../../deploy/commands/config.js'
-import { nearest } from '../../deploy/config/nearest.js'
 import { fleetPortOf, nodeSettings, primarySettings } from '../../deploy/config/parts.js'
 import { parseConfigFile, readConfigFile, resolveSettings, type SettingSources } from '../../deploy/config/resolve.js'
 import { KEYS, optionOf, type ProgramPart, variableOf } from '../../deploy/config/table.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import { nearest } from '../../protocol/runtime/nearest.js'
 
 const resolve = (part: ProgramPart, sources: Partial<SettingSources> = {}) =>
   resolveSettings(part, { options: {}, environment: {}, file: undefined, folder: '/srv', ...sources })
