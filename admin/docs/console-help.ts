@@ -65,7 +65,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/trust-root': 'protection/signatures#keyless-signatures',
   '/admin/trust-rules': 'people/ci-without-secrets',
   '/admin/upstreams': 'repositories/remote-repositories',
-  '/admin/usage': 'repositories/quotas',
+  '/admin/usage': 'repositories/forecasts',
   '/admin/users': 'people/users-and-groups',
   '/admin/mail-server': 'operating/messages',
   '/admin/configuration': 'operating/apply-owners',

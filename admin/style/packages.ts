@@ -120,7 +120,6 @@ td .copy { margin: .2rem; }
 .lines .removed { background: var(--bad-ground); }
 .lines .gap { padding-left: 5.2rem; color: var(--soft); }
 
-.chart { display: block; width: 100%; height: 3.5rem; margin: 0 0 .6rem; fill: var(--accent); background: linear-gradient(var(--line), var(--line)) bottom / 100% 1px no-repeat; }
 .signatures :is(p, td, .sentences span) { overflow-wrap: anywhere; }
 .package .signatures .facts { grid-template-columns: 1fr; }
 .sum { font-size: .75rem; overflow-wrap: anywhere; }

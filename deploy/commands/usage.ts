@@ -1,7 +1,11 @@
-/** `cairn usage`: shows the space that repositories, packages and versions occupy, and what their deletion would free. */
+/** `cairn usage`: shows the space that repositories, packages and versions occupy, what their deletion would free, and when the disk and the quotas will be full. */
 import type { Command } from 'commander'
+import { diskSentence } from '../../protocol/rest/shapes/disk.js'
+import { basisWords, fullWords } from '../../protocol/rest/shapes/forecast.js'
+import type { QuotaForecast } from '../../protocol/rest/shapes/usage-history.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Client } from '../client.js'
-import type { ItemOf } from '../routes.js'
+import type { ItemOf, ReplyOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, wholeNumber } from './options.js'
 
@@ -9,13 +13,14 @@ interface UsageFlags extends ClientFlags {
   leastUsed?: boolean
   limit?: number
   days?: number
+  history?: boolean
 }
 
 const REPOSITORIES: Columns<ItemOf<'GET /usage'>> = {
   REPOSITORY: 'repository',
   SIZE: ({ stored_bytes }) => size(stored_bytes),
   'FREED IF DELETED': ({ own_bytes }) => size(own_bytes),
-  GROWTH: ({ grown_bytes: grown }) => (typeof grown === 'number' && grown < 0 ? `-${size(-grown)}` : size(grown)),
+  GROWTH: ({ grown_bytes: grown }) => change(grown),
   QUOTA: ({ quota_bytes }) => size(quota_bytes),
   'LAST DOWNLOAD': 'last_download_at',
 }
@@ -36,6 +41,20 @@ const VERSIONS: Columns<ItemOf<'GET /repositories/{key}/usage/versions'>> = {
   PUBLISHED: 'published_at',
 }
 
+const QUOTAS: Columns<QuotaForecast> = {
+  'QUOTA OF': ({ kind, key }) => `${kind} ${key}`,
+  USED: ({ used_bytes }) => size(used_bytes),
+  QUOTA: ({ quota_bytes }) => size(quota_bytes),
+  'GROWTH A DAY': ({ growth_bytes_per_day }) => change(growth_bytes_per_day),
+  'FULL ON': (quota) => fullWords(quota, quota.quota_bytes - quota.used_bytes),
+}
+
+const DAYS: Columns<ReplyOf<'GET /usage/history'>['days'][number]> = {
+  DAY: 'day',
+  SIZE: ({ stored_bytes }) => size(stored_bytes),
+  DOWNLOADS: 'downloads',
+}
+
 export function usageCommand(terminal: Terminal): Command {
   return clientCommand(
     'usage',
@@ -45,9 +64,13 @@ export function usageCommand(terminal: Terminal): Command {
     .argument('[package]')
     .option('--least-used', 'list the packages that nobody has downloaded for longest, instead of the largest')
     .option('--limit <number>', 'most packages or versions to list; default: 20', wholeNumber(1, 1000))
-    .option('--days <number>', 'days of the growth that is shown; default: 30', wholeNumber(1, 3650))
+    .option('--history', 'list the size and the downloads of each day')
+    .option('--days <number>', 'days of the growth or the history that is shown; default: 30', wholeNumber(1, 3650))
     .action(async (key: string | undefined, name: string | undefined, flags: UsageFlags) => {
+      if (flags.history && name !== undefined)
+        throw new RegistryError('invalid', '--history shows the registry or a repository, so leave out the package')
       const client = await connect(flags, terminal)
+      if (flags.history) return history(client, key, flags, terminal)
       if (key === undefined) return repositories(client, flags, terminal)
       const { limit = 20 } = flags
       if (name === undefined) {
@@ -67,5 +90,37 @@ async function repositories(client: Client, flags: UsageFlags, terminal: Termina
   const sentence = store
     ? `The content store held ${size(store.bytes)} at ${store.at}.`
     : 'The content store is measured by garbage collection, which has not run yet (cairn job run garbage).'
-  print(terminal, flags, { store, repositories: found }, () => `${tableOf(REPOSITORIES, found)}\n${sentence}`)
+  const disk = await client.call('GET /disk')
+  const { items: quotas } = await client.call('GET /usage/quotas', { query: { limit: 1000 } })
+  print(terminal, flags, { store, repositories: found, disk, quotas }, () =>
+    [
+      `${tableOf(REPOSITORIES, found)}\n${sentence}`,
+      ...quotaTable(quotas),
+      `${size(disk.free_bytes)} of ${size(disk.total_bytes)} are free. ${diskSentence(disk, Date.now())}\n${basisWords(disk, size)}`,
+    ].join('\n\n'),
+  )
+}
+
+async function history(client: Client, key: string | undefined, flags: UsageFlags, terminal: Terminal): Promise<void> {
+  const query = { days: flags.days ?? 30 }
+  if (key === undefined) {
+    const found = await client.call('GET /usage/history', { query })
+    return print(terminal, flags, found, () => tableOf(DAYS, found.days))
+  }
+  const found = await client.call('GET /repositories/{key}/usage/history', { key, query })
+  print(terminal, flags, found, () =>
+    [
+      tableOf({ ...DAYS, 'THROUGH VIRTUAL': 'downloads_through_virtual' }, found.days),
+      ...quotaTable(found.quotas),
+      basisWords(found, size),
+    ].join('\n\n'),
+  )
+}
+
+function quotaTable(quotas: readonly QuotaForecast[]): string[] {
+  return quotas.length === 0 ? [] : [tableOf(QUOTAS, quotas)]
+}
+
+function change(bytes: number | null): string {
+  return bytes !== null && bytes < 0 ? `-${size(-bytes)}` : size(bytes)
 }

@@ -47,7 +47,7 @@ export async function checkPrimaryDisk({ pool }: PrimaryStorage, data: string): 
 async function checkDataDisk(pool: pg.Pool, data: string): Promise<Diagnosis[]> {
   const now = await checkDisk(data, PRIMARY_DISK, USAGE)
   const forecast = await diskForecast(pool, data, Date.now()).catch(() => undefined)
-  const leftMs = (forecast?.fullAtMs ?? Number.POSITIVE_INFINITY) - Date.now()
+  const leftMs = forecast?.full_at ? Date.parse(forecast.full_at) - Date.now() : Infinity
   if (leftMs > SOON_MS || now[0]?.state === 'failure') return now
   return [warning(`The disk will be full in ${timeSpan(leftMs)}`, PRIMARY_DISK, USAGE)]
 }

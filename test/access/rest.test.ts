@@ -89,6 +89,7 @@ const ASKS: Record<string, Asks> = {
   'held.reject': { repository: 'admin' },
   'usage.packages': { repository: 'audit' },
   'usage.versions': { repository: 'audit' },
+  'usage.repository_history': { repository: 'audit' },
   'repositories.delete': 'administrator',
   'snapshots.create': 'administrator',
   'projects.delete': 'administrator',

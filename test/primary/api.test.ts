@@ -790,6 +790,7 @@ async function build({ pool }: TestDatabase) {
     imports: () => assert.fail('not used here'),
     catalogue: over({}) as Catalogue,
     disk: () => assert.fail(),
+    countUsage: () => assert.fail(),
     warnings: async () => [],
     doctor: async () => [],
     protection: { guards: async () => [], inbox: async () => [] },

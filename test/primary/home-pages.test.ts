@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { statfs } from 'node:fs/promises'
 import { after, before, describe, it } from 'node:test'
-import pg from 'pg'
 import { diskShape } from '../../protocol/rest/shapes/disk.js'
 import { foundPackageList } from '../../protocol/rest/shapes/search.js'
 import { type ConsoleSession, consoleSession } from '../support/console-session.js'
@@ -10,6 +9,7 @@ import { ADMIN_PASSWORD, type TestFleet, testFleet, until, untilDespiteErrors } 
 import { publishDocument } from '../support/npm-package.js'
 import { packageOf } from '../support/nuget-package.js'
 import { newDatabase } from '../support/shared-postgres.js'
+import { generateUsageHistory } from '../support/usage-history.js'
 
 const PACKAGES = [
   ['web', 'grid', 'MIT', 3],
@@ -131,15 +131,9 @@ describe('the home pages and the search', () => {
 
   it('operators are warned when the disk will be full within a month', async () => {
     const disk = async () => diskShape.parse(await fleet.api('GET', '/api/v1/disk'))
-    const { blocks, bsize, bavail } = await statfs(fleet.dir)
+    const { blocks, bsize } = await statfs(fleet.dir)
     assert.equal((await disk()).total_bytes, blocks * bsize)
-    await fleet.api('GET', '/api/v1/usage')
-    const database = new pg.Client(databaseUrl)
-    await database.connect()
-    // Within four days, a repository has grown by as much as is free.
-    await database.query("insert into repository_use_day values ('grown', (now() at time zone 'UTC')::date - 4, 1000)")
-    await database.query("insert into repository_use values ('grown', 1, 0, $1, 0)", [bavail * bsize])
-    await database.end()
+    await generateUsageHistory(fleet, databaseUrl, { days: 7, diskFullInDays: 4 })
     const days = (Date.parse((await disk()).full_at ?? '') - Date.now()) / 86_400_000
     assert.ok(days > 2 && days < 8, String(days))
     for (const path of ['/', '/admin/operations'])

@@ -1,13 +1,19 @@
-/** The disk, the space that repositories occupy, and what their deletion would free. */
-import type { z } from 'zod'
-import { diskShape } from '../../../protocol/rest/shapes/disk.js'
+/** When the disk and the quotas will be full, the size of the registry over time, and the space that each repository occupies. */
+
+import { type DiskJson, diskSentence, diskShape } from '../../../protocol/rest/shapes/disk.js'
+import { basisWords, fullWords } from '../../../protocol/rest/shapes/forecast.js'
 import { repositoryUsageList } from '../../../protocol/rest/shapes/usage.js'
+import { quotaForecastList, registryHistoryShape } from '../../../protocol/rest/shapes/usage-history.js'
+import { statPanel, statPanels } from '../../charts/stat-panel.js'
+import { chartCards } from '../../charts/time-chart.js'
 import { type Content, html } from '../../html.js'
-import { api } from '../../rest.js'
+import { api, queryOf } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'
-import { bytes, duration } from '../../units.js'
+import { bytes } from '../../units.js'
 import { address } from '../address.js'
-import { type AdminPage, adminPath } from '../page.js'
+import { downloadCard } from '../packages/downloads.js'
+import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { historyPeriod, quotaTable, registrySizeCard, toneOf } from './storage-history.js'
 
 const ORDERS: [order: string, title: string][] = [
   ['largest', 'Largest'],
@@ -17,6 +23,7 @@ const ORDERS: [order: string, title: string][] = [
   ['key', 'By name'],
 ]
 const PER_PAGE = '100'
+const FIRST_QUOTAS = '10'
 
 const repositories: AdminPage = {
   path: '/admin/usage',
@@ -29,7 +36,12 @@ const repositories: AdminPage = {
       after: after ?? undefined,
       limit: PER_PAGE,
     })
-    const disk = await rest.get(api`/disk`, diskShape)
+    const period = historyPeriod({ path, query })
+    const [disk, history, quotas] = await Promise.all([
+      rest.get(api`/disk`, diskShape),
+      rest.find(api`/usage/history`, registryHistoryShape, { days: period.days }),
+      rest.find(api`/usage/quotas`, quotaForecastList, { limit: FIRST_QUOTAS }),
+    ])
     const stored = found.items.filter(({ files, quota_bytes }) => files > 0 || quota_bytes !== null)
     const most = Math.max(1, ...stored.map(({ stored_bytes }) => stored_bytes))
     const rows = stored.map(({ repository, stored_bytes: size, quota_bytes: quota, grown_bytes: grown, ...one }) =>
@@ -43,26 +55,46 @@ const repositories: AdminPage = {
       ),
     )
     const { store } = found
-    const { total_bytes: total, free_bytes: free } = disk
+    const charts =
+      history &&
+      chartCards(
+        registrySizeCard(history, nowMs),
+        downloadCard([{ name: 'Downloads', values: history.days.map(({ downloads }) => downloads) }], nowMs),
+      )
     const columns = [...['Size', 'Quota', 'Freed if deleted', 'Growth in 30 days'].map(numbers), 'Last download']
     return {
       title: 'Storage',
-      content: html`<section class="card disk"><p class="value">${bytes(free)} free of ${bytes(total)}</p>
-<meter max="${total}" value="${total - free}" low="${0.8 * total}" high="${0.95 * total}" optimum="0" aria-label="Used part of the disk"></meter>
-<p class="note">${diskWords(disk, nowMs)} The database, backups and other programs may use the same disk.${store !== null && html` With removed files that can still be restored, Cairn stored ${bytes(store.bytes)} at the last <a href="${adminPath`/jobs/schedules/garbage`}">garbage collection</a>, ${ago(store.at, nowMs)}.`}</p></section>
-${orderLinks(path, ORDERS, order)}
-${table(['Repository', ...columns], rows, 'These repositories are empty.')}${pager(path, { order }, found, after)}`,
+      content: html`${diskPanels(disk, nowMs)}
+${charts && html`${period.links}${charts}`}${quotas && quotaTable(quotas, nowMs)}
+<h2 id="repositories">Repositories</h2>${orderLinks({ path, query }, ORDERS, order, 'repositories')}
+${table(['Repository', ...columns], rows, 'These repositories are empty.')}${pager(path, { order, period: period.days }, found, after)}
+${store !== null && html`<p class="note">With removed files that can still be restored, Cairn stored ${bytes(store.bytes)} at the last <a href="${adminPath`/jobs/schedules/garbage`}">garbage collection</a>, ${ago(store.at, nowMs)}.</p>`}`,
     }
   },
 }
 
-export function diskWords(disk: z.output<typeof diskShape>, nowMs: number): string {
-  const { has_files, growth_bytes_per_day: growth, full_at } = disk
-  if (!has_files) return 'The files are in a bucket. This disk has a cache of them.'
-  if (growth === null) return 'From tomorrow on, Cairn can tell when the disk will be full.'
-  if (growth <= 0) return 'The repositories have not grown lately.'
-  const left = full_at === null ? 'more than ten years' : duration(Date.parse(full_at) - nowMs)
-  return `At ${bytes(growth)} a day, the disk will be full in ${left}.`
+function diskPanels(disk: DiskJson, nowMs: number): Content {
+  const { total_bytes: total, free_bytes: free } = disk
+  const meter = html`<meter max="${total}" value="${total - free}" low="${0.8 * total}" high="${0.95 * total}" optimum="0" aria-label="Used part of the disk"></meter>`
+  return html`<div class="disk">${statPanels(
+    'Disk',
+    statPanel({
+      title: 'When is the disk full?',
+      value: disk.has_files ? fullWords(disk, free) : 'The files are in a bucket',
+      note: `${disk.has_files ? '' : 'This disk has a cache of them. '}${basisWords(disk, bytes)}`,
+      tone: toneOf(disk, nowMs),
+    }),
+    statPanel({
+      title: 'Disk',
+      value: `${bytes(free)} free of ${bytes(total)}`,
+      note: html`${meter}The database, backups and other programs may use the same disk. The forecast leaves out their growth.`,
+    }),
+  )}</div>`
+}
+
+/** A short forecast for the home page. */
+export function diskWords(disk: DiskJson, nowMs: number): string {
+  return diskSentence(disk, nowMs)
 }
 
 export const storagePages: readonly AdminPage[] = [repositories]
@@ -72,7 +104,14 @@ export function chosen(orders: readonly [order: string, title: string][], query:
   return orders.find(([order]) => order === asked)?.[0] ?? orders[0]?.[0] ?? ''
 }
 
-/** Links to the same list in other orders. */
-export function orderLinks(path: string, orders: readonly [order: string, title: string][], order: string): Content {
-  return html`<nav class="orders" aria-label="Order">${orders.map(([one, title]) => html`<a href="${path}?order=${one}"${one === order && html` aria-current="true"`}>${title}</a>`)}</nav>`
+/** Links to the same list in other orders. They keep the period of the charts. `anchor`: the id of the list's heading. */
+export function orderLinks(
+  { path, query }: Pick<PageContext, 'path' | 'query'>,
+  orders: readonly [order: string, title: string][],
+  order: string,
+  anchor: string,
+): Content {
+  const linkTo = (one: string) =>
+    `${path}?${queryOf({ order: one, period: query.get('period') ?? undefined })}#${anchor}`
+  return html`<nav class="orders" aria-label="Order">${orders.map(([one, title]) => html`<a href="${linkTo(one)}"${one === order && html` aria-current="true"`}>${title}</a>`)}</nav>`
 }

@@ -1,13 +1,18 @@
-/** The space that the packages of a repository and their versions occupy, and what their deletion would free. */
+/** The size and the downloads of a repository over time, the space that its packages and versions occupy, and what their deletion would free. */
 
 import { projectShape } from '../../../protocol/rest/shapes/projects.js'
+import { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
 import { packageUsageList, versionUsageList } from '../../../protocol/rest/shapes/usage.js'
+import { type QuotaForecast, repositoryHistoryShape } from '../../../protocol/rest/shapes/usage-history.js'
+import { chartCards } from '../../charts/time-chart.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, numbers, pager, row, table } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import { chosen, orderLinks } from '../operations/storage.js'
+import { historyPeriod, quotaNote, repositoryCharts } from '../operations/storage-history.js'
+import { countsByDay, downloadCard } from '../packages/downloads.js'
 import { nameOf } from '../packages/version.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { holdsPlainFiles, type RepositoryJson, repositoryOf } from './kinds.js'
@@ -32,12 +37,19 @@ const repository: AdminPage = {
     const key = params.repository ?? ''
     const order = chosen(PACKAGE_ORDERS, query)
     const after = query.get('after')
+    const known = await repositoryOf(rest, params)
+    const title = `Storage in ${key}`
+    if (known.repo_type === 'virtual') return { title, content: await virtualDownloads(known, context) }
     const found = await rest.get(api`/repositories/${key}/usage`, packageUsageList, {
       order,
       after: after ?? undefined,
       limit: PER_PAGE,
     })
-    const known = await repositoryOf(rest, params)
+    const period = historyPeriod(context)
+    const history = await rest.find(api`/repositories/${key}/usage/history`, repositoryHistoryShape, {
+      days: period.days,
+    })
+    const charts = history && repositoryCharts(history, known.quota_bytes, nowMs)
     const isPlain = await holdsPlainFiles(rest, known)
     const linkTo = (name: string) =>
       isPlain ? address.files(key, name) : `${address.repository(key)}/space/versions?${queryOf({ package: name })}`
@@ -53,20 +65,36 @@ const repository: AdminPage = {
     )
     const columns = [isPlain ? 'File' : 'Package', numbers('Size'), FREES, ...(isPlain ? [] : [numbers('Files')])]
     return {
-      title: `Storage in ${key}`,
-      content: html`${await quotas(known, context)}${rows.length > 0 && orderLinks(path, PACKAGE_ORDERS, order)}
-${table([...columns, 'Last download'], rows, 'The repository is empty.')}${pager(path, { order }, found, after)}${rows.length > 0 && SHARED}`,
+      title,
+      content: html`${await quotas(known, history?.quotas ?? [], context)}${charts && html`${period.links}${charts}`}
+<h2 id="contents">${isPlain ? 'Files' : 'Packages'}</h2>${rows.length > 0 && orderLinks(context, PACKAGE_ORDERS, order, 'contents')}
+${table([...columns, 'Last download'], rows, 'The repository is empty.')}${pager(path, { order, period: period.days }, found, after)}${rows.length > 0 && SHARED}`,
     }
   },
 }
 
 /** The quota of the project limits the repository, too. */
-async function quotas(known: RepositoryJson, { rest, administers }: PageContext): Promise<Content> {
+async function quotas(
+  known: RepositoryJson,
+  forecasts: readonly QuotaForecast[],
+  { rest, administers, nowMs }: PageContext,
+): Promise<Content> {
+  const forecast = (kind: QuotaForecast['kind']) =>
+    forecasts.filter((one) => one.kind === kind).map((one) => quotaNote(one, nowMs))
   const project =
     known.project === undefined ? undefined : await rest.find(api`/projects/${known.project}`, projectShape)
   const change = known.quota_bytes === null ? 'Set a quota' : 'Change the quota'
-  return html`<section class="figures"><div><h2>This repository</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}${administers && html`<a href="${address.repository(known.key)}/settings#quota">${change}</a>`}</div>
-${project && project.quota_bytes !== null && html`<div><h2>Project <a href="${adminPath`/projects/${project.key}`}">${project.name}</a></h2>${quotaBar(project.used_bytes ?? 0, project.quota_bytes)}</div>`}</section>`
+  return html`<section class="figures"><div><h2>This repository</h2>${quotaBar(known.used_bytes ?? 0, known.quota_bytes)}${forecast('repository')}${administers && html`<a href="${address.repository(known.key)}/settings#quota">${change}</a>`}</div>
+${project && project.quota_bytes !== null && html`<div><h2>Project <a href="${adminPath`/projects/${project.key}`}">${project.name}</a></h2>${quotaBar(project.used_bytes ?? 0, project.quota_bytes)}${forecast('project')}</div>`}</section>`
+}
+
+/** The statistics leave out the files of members that the visitor may not see. */
+async function virtualDownloads({ key }: RepositoryJson, context: PageContext): Promise<Content> {
+  const { days, links } = historyPeriod(context)
+  const found = await context.rest.get(api`/repositories/${key}/statistics`, statisticsShape, { days })
+  const values = countsByDay(found.days, Number(days), context.nowMs)
+  return html`<p>A virtual repository stores nothing itself. Its members show their sizes.</p>
+${links}${chartCards(downloadCard([{ name: 'Downloads', values }], context.nowMs))}`
 }
 
 /** Sizes with bars, which compare them with the largest on the page. */

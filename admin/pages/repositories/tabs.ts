@@ -63,7 +63,7 @@ const TABS: readonly Tab[] = [
   { name: 'signatures', text: 'Signatures', isFor: (standing) => storing(standing) && standing.isSignable },
   { name: 'retention', text: 'Retention', isFor: (standing) => storing(standing) && !standing.isPermanent },
   { name: 'snapshots', text: 'Snapshots', isFor: changing },
-  { name: 'space', text: 'Storage', isFor: storing },
+  { name: 'space', text: 'Storage', isFor: changing },
   { name: 'access', text: 'Access', isFor: configuring },
   { name: 'settings', text: 'Settings', isFor: configuring },
 ]

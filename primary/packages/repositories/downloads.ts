@@ -25,7 +25,7 @@ export interface StatisticsQuery {
   members?: { seen: string[]; hidden: string[] } | undefined
 }
 
-/** The sums for packages, which get the counts of files once these are written. */
+/** The sums for packages and repositories, which get the counts of files once these are written. */
 export interface DownloadSums {
   catchUp(): Promise<void>
   noteUses(files: readonly DownloadCount[]): Promise<void>

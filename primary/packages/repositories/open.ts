@@ -29,6 +29,7 @@ import type { DeclaredState } from '../../database/declared-state.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import type { PrimaryStorage } from '../../storage/open.js'
+import { noteDownloads } from '../../storage/usage/download-history.js'
 import { FleetTraffic } from '../../storage/usage/traffic.js'
 import type { Admission } from '../admission/admission.js'
 import type { Indexer } from '../index-sets/indexer.js'
@@ -95,8 +96,10 @@ export function openRepositories(
 
   const sums: DownloadSums = {
     catchUp: () => storage.usage.catchUp(),
-    noteUses: (files) =>
-      storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope })))),
+    noteUses: async (files) => {
+      await noteDownloads(pool, files, holdersOf, nowMs())
+      await storage.usage.noteUses(files.flatMap((file) => holdersOf(file.scope).map((scope) => ({ ...file, scope }))))
+    },
   }
   const downloaders = new Downloaders({ pool, metadata: state, nowMs, clock })
   const downloads = new Downloads(pool, nowMs, sums, downloaders)
