@@ -15,6 +15,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/upstream-failures': ['upstream'],
   'repositories/snapshots': ['repo snapshot', 'repo snapshots'],
   'repositories/signing-keys': ['repo rotate-key'],
+  'repositories/search': ['search'],
   'repositories/uploads': ['upload'],
   'repositories/retention': ['retention'],
   'repositories/quotas': ['usage'],

@@ -42,6 +42,7 @@ import { primaryCommand, upCommand } from './commands/run.js'
 import { runCommand } from './commands/run-client.js'
 import { safeguardsCommand } from './commands/safeguards.js'
 import { sbomCommand } from './commands/sbom.js'
+import { searchCommand } from './commands/search.js'
 import { signaturesCommand } from './commands/signatures.js'
 import { stageCommand } from './commands/stage.js'
 import { statusCommand } from './commands/status.js'
@@ -57,6 +58,7 @@ import { verifyCommand } from './commands/verify.js'
 import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
+import { printCompletions } from './completions.js'
 import { EXIT, exitCodeOf } from './exit-code.js'
 import { failureJson, failureText } from './failure.js'
 import { EVERYDAY, helpLayout } from './help.js'
@@ -73,6 +75,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     [EVERYDAY]: [
       loginCommand(terminal),
       connectCommand(terminal, ended),
+      searchCommand(terminal),
       uploadCommand(terminal),
       repoCommand(terminal),
       tokenCommand(terminal),
@@ -145,7 +148,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
       notifyCommand(terminal),
       versionCommand(terminal),
       updateCommand(terminal),
-      completionCommand(terminal, () => cairn),
+      completionCommand(terminal),
     ],
   }
   for (const [title, commands] of Object.entries(groups))
@@ -164,6 +167,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
 
 /** Runs a command line (without node and script), and returns the exit code. This is the only place that prints errors. */
 export async function runProgram(args: readonly string[], terminal: Terminal): Promise<number> {
+  if (args[0] === '__complete') return await printCompletions(program(terminal), args.slice(1), terminal)
   let code: number = EXIT.ok
   let help: AddHelpTextContext | undefined
   let failure: string | undefined

@@ -7,7 +7,7 @@ import { Client, listOf, printable } from './client.js'
 import { type ResolvedSettings, readConfigFile, resolveSettings } from './config/resolve.js'
 import { withSecretFiles } from './config/secret-files.js'
 import type { ProgramPart } from './config/table.js'
-import { credentialFor, lastLoginUrl, loginToken } from './credentials.js'
+import { type Credential, credentialFor, lastLoginUrl, loginToken } from './credentials.js'
 import { usageError } from './exit-code.js'
 import { isRenewalDue, renewInPassing } from './login/machine.js'
 import type { Home } from './platform/home.js'
@@ -50,13 +50,20 @@ export async function registryFor(
   flags: ClientFlags,
   terminal: Terminal,
 ): Promise<{ url: string; token: string | undefined }> {
+  const { url, token, login } = await registryAsItIs(flags, terminal)
+  if (login && isRenewalDue(login, Date.now())) await renewInPassing(new Client({ url, token }), login, terminal)
+  return { url, token }
+}
+
+/** Renews nothing, so the caller may be ended at any moment. */
+export async function registryAsItIs(
+  flags: ClientFlags,
+  terminal: Terminal,
+): Promise<{ url: string; token: string | undefined; login: Credential | undefined }> {
   const url = await registryUrl(flags, terminal)
   const { values } = await settingsFor('client', { url: flags.url }, terminal)
   const login = values.token === undefined ? await credentialFor(url, terminal) : undefined
-  if (!login) return { url, token: values.token }
-  const token = await loginToken(login, terminal)
-  if (isRenewalDue(login, Date.now())) await renewInPassing(new Client({ url, token }), login, terminal)
-  return { url, token }
+  return { url, token: login ? await loginToken(login, terminal) : values.token, login }
 }
 
 /** For commands that also work without a token, and so must not fail because the keychain is locked. */

@@ -29,6 +29,7 @@ export const alpine: Format = {
   name: 'alpine',
   yieldsName: true,
   title: 'Alpine',
+  synonyms: ['apk'],
   sign: { letters: 'apk', colour: '#0d597f' },
   hashes: [],
   routes: [

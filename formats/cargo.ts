@@ -34,7 +34,8 @@ const PAIR = /[a-z0-9_-]{2}/
 
 export const cargo: Format = {
   name: 'cargo',
-  title: 'Rust',
+  title: 'Cargo',
+  synonyms: ['rust', 'crates'],
   sign: { letters: 'Rs', colour: '#8a4b1f' },
   hashes: [],
   ownPath,

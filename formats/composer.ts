@@ -33,7 +33,8 @@ const packageIn = ({ vendor, name, document }: Record<string, string>): string =
 export const composer: Format = {
   name: 'composer',
   yieldsName: true,
-  title: 'PHP',
+  title: 'Composer',
+  synonyms: ['php'],
   sign: { letters: 'PHP', colour: '#4f5b93' },
   hashes: ['sha1'],
   routes: [

@@ -51,7 +51,8 @@ const BINARY_REVISION = `${BINARY}/revisions/:revision` as const
 
 export const conan: Format = {
   name: 'conan',
-  title: 'C and C++',
+  title: 'Conan',
+  synonyms: ['c++', 'cpp', 'c and c++'],
   sign: { letters: 'C++', colour: '#2b5f9e' },
   nexus: { of: ({ path }) => ({ name: path.slice(0, path.indexOf('/')) }) },
   hashes: ['md5', 'sha1'],

@@ -37,6 +37,7 @@ export const debian: Format = {
   name: 'debian',
   alias: 'apt',
   title: 'Debian',
+  synonyms: ['deb'],
   sign: { letters: 'deb', colour: '#a80030' },
   hashes: [],
   settings: {

@@ -23,7 +23,8 @@ import { filesBeside } from './text/beside.js'
 export const generic: Format = {
   name: 'generic',
   alias: 'raw',
-  title: 'Files',
+  title: 'Generic',
+  synonyms: ['files'],
   sign: { letters: './', colour: '#5c6268' },
   isPlain: true,
   installed,

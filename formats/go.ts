@@ -27,6 +27,7 @@ const OF_MODULE = { params: { module: MODULE } }
 export const go: Format = {
   name: 'go',
   title: 'Go',
+  synonyms: ['golang'],
   sign: { letters: 'Go', colour: '#00707f' },
   hashes: [],
   routes: [

@@ -40,6 +40,7 @@ const DELETES = { ...OF_MODEL, action: 'delete' } as const
 export const huggingface: Format = {
   name: 'huggingface',
   title: 'Hugging Face',
+  synonyms: ['hf'],
   sign: { letters: 'HF', colour: '#805c00' },
   alias: 'huggingfaceml',
   yieldsName: true,

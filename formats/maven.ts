@@ -31,7 +31,8 @@ import { storedLicence } from './text/facts.js'
 export const maven: Format = {
   name: 'maven',
   alias: 'maven2',
-  title: 'Java',
+  title: 'Maven',
+  synonyms: ['java', 'gradle'],
   sign: { letters: 'jar', colour: '#b0401a' },
   nexus,
   hashes: ['md5', 'sha1', 'sha512'],

@@ -45,6 +45,7 @@ const OWN_ACCOUNT = { action: 'read' } as const
 export const npm: Format = {
   name: 'npm',
   title: 'npm',
+  synonyms: ['node', 'javascript'],
   sign: { letters: 'npm', colour: '#b82a28' },
   nexus,
   hashes: ['sha1', 'sha512'],

@@ -61,7 +61,8 @@ function feedAt(at: '/v2' | ''): FormatRoute[] {
 
 export const nuget: Format = {
   name: 'nuget',
-  title: '.NET',
+  title: 'NuGet',
+  synonyms: ['.net', 'dotnet'],
   sign: { letters: 'C#', colour: '#512bd4' },
   nexus: { of: ({ version }) => ({ isPrerelease: hasSuffix(version) }) },
   hashes: ['sha512'],

@@ -40,7 +40,8 @@ const DELETES = { ...OF_IMAGE, action: 'delete' } as const
 
 export const oci: Format = {
   name: 'oci',
-  title: 'Docker',
+  title: 'OCI',
+  synonyms: ['container', 'images'],
   sign: { letters: 'OCI', colour: '#1558c0' },
   hashes: [],
   alias: 'docker',

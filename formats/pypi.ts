@@ -39,7 +39,8 @@ const DISTRIBUTION = { file: /[^/]+\.(?:whl|tar\.gz|zip)/ }
 
 export const pypi: Format = {
   name: 'pypi',
-  title: 'Python',
+  title: 'PyPI',
+  synonyms: ['python', 'pip'],
   sign: { letters: 'Py', colour: '#2f6593' },
   hashes: ['md5'],
   rootRoutes: [rootRoute('GET', '/_/oidc/audience', readAudience), rootRoute('POST', '/_/oidc/mint-token', mintToken)],

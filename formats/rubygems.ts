@@ -39,7 +39,8 @@ const ALL = { whole: true }
 
 export const rubygems: Format = {
   name: 'rubygems',
-  title: 'Ruby',
+  title: 'RubyGems',
+  synonyms: ['ruby', 'gem'],
   sign: { letters: 'Rb', colour: '#9b1c2e' },
   nexus: { usesOwnName: true },
   hashes: ['md5'],

@@ -38,6 +38,7 @@ export const terraform: Format = {
   name: 'terraform',
   yieldsName: true,
   title: 'Terraform',
+  synonyms: ['opentofu'],
   sign: { letters: 'TF', colour: '#5c35a8' },
   hashes: [],
   keyType: KEY_TYPE,

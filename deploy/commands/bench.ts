@@ -14,7 +14,7 @@ import { clientCommand, repeatable, wholeNumber } from './options.js'
 export function benchCommand(terminal: Terminal): Command {
   return clientCommand('bench', 'put a load of reads on the registry at --url; in a clone, run benchmarks by name')
     .argument('[names...]')
-    .option('--repository <key>', 'read only this hosted repository; can be repeated', repeatable)
+    .option('--repository <key>', 'read only this local repository; can be repeated', repeatable)
     .option('--connections <number>', 'most connections of the load', wholeNumber(1, 1024), 64)
     .option('--seconds <number>', 'duration of each step of the load', wholeNumber(1, 60), 5)
     .allowUnknownOption()

@@ -1,103 +1,66 @@
-/** `cairn completion`: prints a script that completes commands and options in bash, zsh, fish or PowerShell. It is generated from the commands. */
+/**
+ * `cairn completion`: prints a script for bash, zsh, fish or PowerShell. At each Tab, the script calls `cairn __complete WORD…`
+ * with the words up to the cursor, and offers the lines that come back, without evaluating them. If there are none, the shell offers files.
+ */
 import { Argument, Command } from 'commander'
 import type { Terminal } from '../terminal.js'
 
-interface Entry {
-  /** Names of the command and its parents, '' at the top. */
-  path: string
-  words: { word: string; help: string }[]
+const SCRIPTS = {
+  // The bash of macOS has neither mapfile nor compopt.
+  bash: `_cairn() {
+  local line="\${COMP_LINE:0:COMP_POINT}" words word
+  read -r -a words <<< "$line"
+  case "$line" in *' ') words+=('') ;; esac
+  # Bash replaces only what follows the last = or : of a word.
+  local typed="\${words[\${#words[@]}-1]}"
+  local kept="\${typed%"$2"}"
+  COMPREPLY=()
+  while IFS= read -r word; do
+    COMPREPLY+=("\${word#"$kept"}")
+    case "$word" in */) compopt -o nospace 2>/dev/null ;; esac
+  done < <(cairn __complete "\${words[@]:1}" 2>/dev/null </dev/null | cut -f 1)
 }
+complete -o default -F _cairn cairn
+`,
+  zsh: `_cairn() {
+  local -a found
+  found=(\${(f)"$(cairn __complete "\${(@)words[2,CURRENT]}" 2>/dev/null </dev/null | cut -f 1)"})
+  (( $#found )) || { _files; return }
+  compadd -- \${found:#*/}
+  compadd -S '' -- \${(M)found:#*/}
+}
+(( $+functions[compdef] )) || { autoload -U compinit && compinit }
+compdef _cairn cairn
+`,
+  fish: `function __cairn_complete
+  set -l words (commandline -opc)
+  set -e words[1]
+  set -l typed (commandline -ct)
+  set -g __cairn_found (cairn __complete $words "$typed" 2>/dev/null </dev/null)
+  set -q __cairn_found[1]
+end
+complete -c cairn -f -n __cairn_complete -a '$__cairn_found'
+`,
+  // PowerShell 5.1 drops empty arguments, so the last word gets a space.
+  powershell: `Register-ArgumentCompleter -Native -CommandName cairn, cairn.cmd, cairn.ps1 -ScriptBlock {
+  param($current, $line, $cursor)
+  $words = @($line.CommandElements | Select-Object -Skip 1 | Where-Object { $_.Extent.EndOffset -lt $cursor } | ForEach-Object { $_.Extent.Text })
+  # cairn.cmd would hand other characters to cmd.exe, which evaluates them.
+  $words = @($words + "$current " | ForEach-Object { $_ -replace '[^\\w@:/=.,+ -]', '_' })
+  cairn __complete @words 2>$null | ForEach-Object { $_.Split("\`t")[0] }
+}
+`,
+} as const
 
-const SHELLS = ['bash', 'zsh', 'fish', 'powershell'] as const
 const IN_POWERSHELL = 'cairn completion powershell | Out-String | Invoke-Expression'
 
-/** `program` is called when the command runs, after all commands were added. */
-export function completionCommand(terminal: Terminal, program: () => Command): Command {
+export function completionCommand(terminal: Terminal): Command {
   return new Command('completion')
     .description(
       `print a completion script: ${terminal.platform === 'win32' ? IN_POWERSHELL : 'source <(cairn completion bash)'}`,
     )
-    .addArgument(new Argument('<shell>').choices(SHELLS))
-    .action((shell: (typeof SHELLS)[number]) => {
-      terminal.out.write(completionScript(shell, program()))
+    .addArgument(new Argument('<shell>').choices(Object.keys(SCRIPTS)))
+    .action((shell: keyof typeof SCRIPTS) => {
+      terminal.out.write(SCRIPTS[shell])
     })
-}
-
-export function completionScript(shell: (typeof SHELLS)[number], program: Command): string {
-  const entries = entriesOf(program, [])
-  if (shell === 'fish') return fish(entries)
-  if (shell === 'powershell') return powerShell(entries)
-  const script = bash(entries)
-  return shell === 'zsh' ? `autoload -U +X bashcompinit && bashcompinit\n${script}` : script
-}
-
-function entriesOf(command: Command, path: string[]): Entry[] {
-  const options = command.options.flatMap((option) =>
-    option.long ? [{ word: option.long, help: option.description }] : [],
-  )
-  const commands = command.commands.map((child) => ({ word: child.name(), help: child.description() }))
-  const below = command.commands.flatMap((child) => entriesOf(child, [...path, child.name()]))
-  return [{ path: path.join(' '), words: [...commands, ...options, { word: '--help', help: 'show help' }] }, ...below]
-}
-
-/** The words typed so far, without options, select the entry. If no word of the entry fits, files are offered. */
-function bash(entries: Entry[]): string {
-  const cases = entries.map(
-    ({ path, words }) => `    ${quoted(path)}) words=${quoted(words.map(({ word }) => word).join(' '))} ;;`,
-  )
-  return `_cairn() {
-  local current="\${COMP_WORDS[COMP_CWORD]}" path="" next word words=""
-  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    case "$word" in -*) continue ;; esac
-    next="\${path:+$path }$word"
-    case "$next" in ${entries
-      .filter(({ path }) => path !== '')
-      .map(({ path }) => quoted(path))
-      .join('|')}) path="$next" ;; esac
-  done
-  case "$path" in
-${cases.join('\n')}
-  esac
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
-}
-complete -o default -F _cairn cairn
-`
-}
-
-function fish(entries: Entry[]): string {
-  const lines = entries.flatMap(({ path, words }) => {
-    const names = path === '' ? [] : path.split(' ')
-    const children = words.filter(({ word }) => !word.startsWith('-')).map(({ word }) => word)
-    const seen = names.map((name) => `__fish_seen_subcommand_from ${name}`)
-    const unseen = children.length > 0 ? [`not __fish_seen_subcommand_from ${children.join(' ')}`] : []
-    const condition = [...seen, ...unseen].join('; and ') || 'true'
-    return words.map(
-      ({ word, help }) =>
-        `complete -c cairn -n ${quoted(condition)} ${word.startsWith('--') ? `-l ${word.slice(2)}` : `-f -a ${word}`} -d ${quoted(help)}`,
-    )
-  })
-  return `${lines.join('\n')}\n`
-}
-
-/** Only names stand in the script. It is ASCII, so that the console's code page does not matter. */
-function powerShell(entries: Entry[]): string {
-  const rows = entries.map(
-    ({ path, words }) => `    ${quoted(`cairn ${path}`.trim())} = ${quoted(words.map(({ word }) => word).join(' '))}`,
-  )
-  return `Register-ArgumentCompleter -Native -CommandName cairn, cairn.cmd, cairn.ps1 -ScriptBlock {
-  param($current, $line, $cursor)
-  $words = @{
-${rows.join('\n')}
-  }
-  $path = 'cairn'
-  foreach ($word in $line.CommandElements | Select-Object -Skip 1) {
-    if ($word.Extent.EndOffset -lt $cursor -and $words.ContainsKey("$path $word")) { $path = "$path $word" }
-  }
-  $words[$path].Split(' ') | Where-Object { $_.StartsWith($current) }
-}
-`
-}
-
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", '’')}'`
 }

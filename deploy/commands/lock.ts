@@ -60,7 +60,7 @@ export function prefetchCommand(terminal: Terminal): Command {
 
 function lockCommand(name: string, summary: string): Command {
   return clientCommand(name, summary)
-    .argument('<file>', "lock file of the repository's ecosystem, or a list of images")
+    .argument('<file>', "lock file of the repository's format, or a list of images")
     .requiredOption('--repository <key>', 'repository that the lock file is installed from')
     .addOption(new Option('--node <name>', 'a node of the fleet; --url must lead to the primary').conflicts('all'))
     .option('--all', 'every node of the fleet; --url must lead to the primary')

@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander'
 import { FORMER_RULE_NAMES, withCurrentNames, withFormerFields } from '../../protocol/rest/shapes/former-names.js'
+import { ownTypeName, REPOSITORY_TYPES } from '../../protocol/rest/shapes/repository-type.js'
 import { type ClientFlags, connect, fieldTable, print, type Terminal, tableOf } from '../terminal.js'
 import { readJsonObject, readKeyFile } from './input-file.js'
 import { byteSize, clientCommand, repeatable, wholeNumber } from './options.js'
@@ -89,8 +90,8 @@ export function repoCommand(terminal: Terminal): Command {
     rest('create <key>', 'POST /repositories', {
       summary: 'create a repository',
       options: {
-        '--format <format>': { required: true },
-        '--type <type>': { field: 'repo_type', choices: ['local', 'remote', 'virtual'], default: 'local' },
+        '--format <format>': { about: 'its format, as the console or `cairn repo list` names it', required: true },
+        '--type <type>': { field: 'repo_type', choices: REPOSITORY_TYPES, parse: ownTypeName, default: 'local' },
         ...DESCRIBED,
         '--member <key>': {
           about: 'member (virtual repositories only); the first one that has a package wins; repeatable',

@@ -54,6 +54,7 @@ export interface RestOption {
   /** Field in REST. Default: the name of the option. null: it is not sent. '*': its value is an object with the fields that are sent. `a.b`: the field b of a. */
   field?: string | null
   parse?: (text: string, before: never) => unknown
+  /** The possible values, after `parse`. */
   choices?: readonly string[]
   default?: unknown
   required?: true
@@ -156,8 +157,9 @@ async function typedFields(
 function optionOf(flags: string, given: string | RestOption): KnownOption {
   const details: RestOption = typeof given === 'string' ? { about: given } : given
   const option = new Option(flags, details.about).makeOptionMandatory(details.required === true)
-  if (details.parse) option.argParser(details.parse as (text: string, before: unknown) => unknown)
-  if (details.choices) option.choices(details.choices)
+  const parse = details.parse as ((text: string, before: unknown) => unknown) | undefined
+  const choose = details.choices && option.choices(details.choices).parseArg
+  if (parse) option.argParser(choose ? (text, before) => choose(String(parse(text, before)), before) : parse)
   if (details.conflicts) option.conflicts(details.conflicts)
   return { ...details, option: option.default(details.default) }
 }

@@ -1,4 +1,4 @@
-/** `cairn upload`: publishes files as the client of their ecosystem would. */
+/** `cairn upload`: publishes files as the client of their format would. */
 
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'

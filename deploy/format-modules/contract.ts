@@ -37,6 +37,7 @@ const route = having({
 const FIELDS = {
   name: segment,
   title: text.optional(),
+  synonyms: listOf(text).optional(),
   sign: having({ letters: text, colour: matching(/^#[0-9a-f]{6}$/i, 'a colour such as #1f5aa6') }).optional(),
   routes: listOf(route),
   alias: segment.optional(),

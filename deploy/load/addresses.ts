@@ -1,5 +1,5 @@
 /**
- * Finds addresses for a load test in a registry: small files, and the documents of their packages. Only hosted repositories are used, so
+ * Finds addresses for a load test in a registry: small files, and the documents of their packages. Only local repositories are used, so
  * that the test never reaches an upstream.
  */
 import { formats } from '../../formats/index.js'
@@ -28,11 +28,11 @@ const LARGEST_BYTES = 1024 * 1024
 /** `keys`: the repositories to use. Default: a choice of all that the client may read. */
 export async function findAddresses(client: Client, keys: readonly string[] | undefined): Promise<FoundAddresses> {
   const all = await client.all('GET /repositories', { query: { limit: 1000 } })
-  const hosted = all.filter(({ repo_type: type }) => type === 'local')
-  const wrong = keys?.find((key) => !hosted.some((repository) => repository.key === key))
-  if (wrong !== undefined) throw usageError(`${wrong} is no hosted repository that you can see`)
-  const step = Math.ceil(hosted.length / MOST_REPOSITORIES)
-  const chosen = hosted.filter(({ key }, place) => (keys ? keys.includes(key) : place % step === 0))
+  const local = all.filter(({ repo_type: type }) => type === 'local')
+  const wrong = keys?.find((key) => !local.some((repository) => repository.key === key))
+  if (wrong !== undefined) throw usageError(`${wrong} is no local repository that you can see`)
+  const step = Math.ceil(local.length / MOST_REPOSITORIES)
+  const chosen = local.filter(({ key }, place) => (keys ? keys.includes(key) : place % step === 0))
   const found: LoadAddress[][] = []
   for (const { key, format } of chosen) {
     const known = formats.find(({ name }) => name === format)

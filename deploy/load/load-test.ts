@@ -23,7 +23,7 @@ export async function loadTest(terminal: Terminal, flags: LoadTestFlags): Promis
   if (addresses.length === 0)
     throw new RegistryError(
       'missing',
-      'There is nothing to read: found no hosted file of at most 1 MiB that you may download',
+      'There is nothing to read: found no published file of at most 1 MiB that you may download',
     )
   const sources = repositories === 1 ? 'one repository' : `${repositories} repositories`
   terminal.err.write(`Reading ${amountOf(addresses)} of ${sources}. This counts as downloads.\n`)

@@ -1,6 +1,8 @@
 /** The plan of an import: a YAML file without secrets, which an administrator may edit and apply any number of times. */
+
 import { z } from 'zod'
 import { differenceName, importName, importSource } from '../../protocol/rest/shapes/imports.js'
+import { givenRepositoryType } from '../../protocol/rest/shapes/repository-type.js'
 import { bytesIn } from '../../protocol/runtime/amount.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checked } from '../../protocol/runtime/reading/checked.js'
@@ -16,7 +18,7 @@ const size = z
 const plannedRepository = z.strictObject({
   from: z.string().min(1).max(512),
   key: z.string(),
-  type: z.enum(['local', 'remote', 'virtual']),
+  type: givenRepositoryType,
   format: z.string(),
   skip: z.boolean().optional(),
   description: z.preprocess((text) => text ?? '', z.string().max(4096)).optional(),

@@ -60,8 +60,10 @@ export interface FormatSetting {
 
 export interface Format {
   readonly name: string
-  /** The name that people use for the ecosystem, such as Python. Default: the format's name. */
+  /** The name as the console writes it, with its capitals and spaces, such as PyPI. Default: the format's name. */
   readonly title?: string
+  /** Other words that people type for it, such as `python`. Commands, files and REST understand them and the title; addresses do not. */
+  readonly synonyms?: readonly string[]
   /** Up to three letters on a dark colour, by which people find it in lists. */
   readonly sign?: { letters: string; colour: string }
   /**

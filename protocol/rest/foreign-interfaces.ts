@@ -2,7 +2,7 @@
 
 import type { Principal } from '../contract/records/principal.js'
 import { commonCredentials } from '../format/format.js'
-import { ownFormatName } from '../format/own-name.js'
+import { aliasedFormatName } from '../format/own-name.js'
 import { parsePath } from '../http/path.js'
 import type { Reply } from '../http/reply.js'
 import { type HttpRequest, siteUrl } from '../http/request.js'
@@ -52,7 +52,7 @@ export function foreignInterfaces(parts: ForeignOptions): (request: HttpRequest)
 function leadsToRepository({ formats, metadata }: ForeignParts, { method, path }: HttpRequest): boolean {
   const below = path.replace(artifactory.root, '')
   if (method === 'POST' && /^\/yum\/[^/]+$|^\/docker\/[^/]+\/v2\/promote$/.test(below)) return false
-  const name = ownFormatName(formats, below.split('/', 2)[1])
+  const name = aliasedFormatName(formats, below.split('/', 2)[1])
   if (formats.some((format) => format.name === name) || metadata.repositories().some(({ format }) => format === name))
     return true
   return metadata.repository('api') !== undefined && !artifactory.routes.some((route) => route.path.test(below))

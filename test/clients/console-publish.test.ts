@@ -113,8 +113,8 @@ describe('publishing in the console', missing(CHROMIUM), () => {
     await page.goto('/admin/repositories')
     await page.getByRole('link', { name: 'New repository' }).click()
     await page.getByRole('link', { name: /^npm/ }).click()
-    await page.getByLabel('Name', { exact: true }).fill('web')
-    await page.getByLabel('Address of the other registry').fill(`${fleet.primaryUrl}/repository/${key('npm')}/`)
+    await page.getByLabel('Key', { exact: true }).fill('web')
+    await page.getByLabel('Address of the upstream').fill(`${fleet.primaryUrl}/repository/${key('npm')}/`)
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('link', { name: 'Upload packages to web-local' }).click()
     await whenLive(page.locator('input[type=file]').first())
@@ -131,18 +131,18 @@ describe('publishing in the console', missing(CHROMIUM), () => {
 
   it('keeps what was entered when a repository is refused, and creates none of the three', async () => {
     await page.goto('/admin/new/repository?format=npm')
-    await page.getByLabel('Name', { exact: true }).fill('web')
-    await page.getByLabel('Address of the other registry').fill('https://registry.example/')
+    await page.getByLabel('Key', { exact: true }).fill('web')
+    await page.getByLabel('Address of the upstream').fill('https://registry.example/')
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('alert').getByText('web-remote').waitFor()
-    assert.equal(await page.getByLabel('Address of the other registry').inputValue(), 'https://registry.example/')
+    assert.equal(await page.getByLabel('Address of the upstream').inputValue(), 'https://registry.example/')
   })
 
   it('a remote repository is created with a warning if its upstream does not answer', async () => {
     const port = await freePort()
     await page.goto('/admin/new/repository?format=npm&type=remote')
-    await page.getByLabel('Name', { exact: true }).fill('dead')
-    await page.getByLabel('Address of the other registry').fill(`http://127.0.0.1:${port}/`)
+    await page.getByLabel('Key', { exact: true }).fill('dead')
+    await page.getByLabel('Address of the upstream').fill(`http://127.0.0.1:${port}/`)
     await page.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('alert').getByText('The upstream of dead does not answer').waitFor()
     await page.getByRole('link', { name: 'Check its address' }).click()
@@ -151,8 +151,8 @@ describe('publishing in the console', missing(CHROMIUM), () => {
 
   it('puts the members of a new virtual repository in order', async () => {
     await page.goto('/admin/new/repository?format=npm&type=virtual')
-    await whenLive(page.getByLabel('Name', { exact: true }))
-    await page.getByLabel('Name', { exact: true }).fill('ordered')
+    await whenLive(page.getByLabel('Key', { exact: true }))
+    await page.getByLabel('Key', { exact: true }).fill('ordered')
     for (const name of [/^npm-mine/, /^web-local/]) await page.getByRole('checkbox', { name }).check()
     await page.getByRole('button', { name: 'Move up: web-local' }).press('Enter')
     await page.getByText('ordered looks in web-local, then in npm-mine.').waitFor()

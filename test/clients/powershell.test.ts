@@ -7,6 +7,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/p
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { built as builtFile } from '../../deploy/root.js'
 import { formats } from '../../formats/index.js'
 import { guidesOf } from '../../protocol/format/client-lines.js'
 import { stepsOf } from '../../protocol/format/guide-text.js'
@@ -97,11 +98,18 @@ describe('PowerShell', missing(pwsh), () => {
 
   it('completes the commands and options of cairn', async () => {
     const { out } = await cairn(['completion', 'powershell'], { folder })
-    const asking = ['cairn conn', 'cairn token cre', 'cairn connect --yes --un'].map(
+    const asking = ['cairn conn', 'cairn token cre', 'cairn connect --yes --un', 'cairn repo create a --type '].map(
       (line) => `(TabExpansion2 '${line}' ${line.length}).CompletionMatches.CompletionText`,
     )
     await writeFiles(folder, { 'complete.ps1': [out, ...asking].join('\n') })
-    const options = { cwd: folder, home: folder, variables: { ...QUIET, TMPDIR: folder } }
-    assert.equal(await succeeds(pwsh, ['-NoProfile', '-File', 'complete.ps1'], options), 'connect\ncreate\n--undo\n')
+    await writeFiles(folder, {
+      'own/cairn': `#!/bin/sh\nexec '${process.execPath}' '${builtFile('deploy/cairn.js')}' "$@"`,
+    })
+    await chmod(join(folder, 'own/cairn'), 0o755)
+    const options = { cwd: folder, home: folder, variables: { ...QUIET, TMPDIR: folder, PATH: join(folder, 'own') } }
+    assert.equal(
+      await succeeds(pwsh, ['-NoProfile', '-File', 'complete.ps1'], options),
+      'connect\ncreate\n--undo\nlocal\nremote\nvirtual\n',
+    )
   })
 })

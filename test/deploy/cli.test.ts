@@ -7,8 +7,6 @@ import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { afterEach, beforeEach, describe, it } from 'node:test'
 import { Client } from '../../deploy/client.js'
-import { completionScript } from '../../deploy/commands/completion.js'
-import { program } from '../../deploy/program.js'
 import { line, progress } from '../../deploy/transfer/progress.js'
 import { putFile } from '../../deploy/transfer/put.js'
 import { parseTarget } from '../../deploy/transfer/target.js'
@@ -852,22 +850,4 @@ describe('identity providers, trust rules and access', () => {
     assert.equal(registry.seen.at(-1)?.path, '/api/v1/users/ann/access?limit=1000')
     assert.equal((await run('access', 'explain')).code, 2)
   })
-})
-
-it('completion scripts know every command', () => {
-  const terminal = {
-    out: process.stdout,
-    err: process.stderr,
-    input: process.stdin,
-    watched: false,
-    interactive: false,
-    environment: {},
-    home: '/',
-    platform: process.platform,
-    folder: '/',
-  }
-  for (const shell of ['bash', 'zsh', 'fish'] as const) {
-    const script = completionScript(shell, program(terminal))
-    for (const word of ['login', 'members', 'cache-bytes']) assert.ok(script.includes(word), `${shell} ${word}`)
-  }
 })

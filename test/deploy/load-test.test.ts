@@ -46,7 +46,7 @@ describe('cairn bench --url', () => {
     await fleet.close()
   })
 
-  it('reads the files and documents of hosted repositories with the token, and asks no upstream', async () => {
+  it('reads the files and documents of local repositories with the token, and asks no upstream', async () => {
     const before = upstreamRequests
     const { code, out } = await bench({ CAIRN_TOKEN: token }, '--json')
     const result = JSON.parse(out)
@@ -65,7 +65,7 @@ describe('cairn bench --url', () => {
   it('refuses to put a load on a mirror', async () => {
     const { code, err } = await bench({ CAIRN_TOKEN: token }, '--repository', 'mirror')
     assert.equal(code, 2)
-    assert.match(err, /mirror is no hosted repository/)
+    assert.match(err, /mirror is no local repository/)
   })
 
   it('puts no load on a registry that fails the first reads, and concludes nothing from the few that answered', async (t) => {

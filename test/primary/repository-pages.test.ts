@@ -43,8 +43,8 @@ describe('the pages about repositories', () => {
   after(() => fleet.close())
 
   it('the list names formats and kinds in plain words, and tells sizes to auditors only', async () => {
-    assert.match(await words('/browse'), /images OCI Docker Published here [\d.]+ (?:B|KiB)/)
-    assert.match(await words('/browse', ann), /away npm npm From another registry files/)
+    assert.match(await words('/browse'), /images OCI OCI Local [\d.]+ (?:B|KiB)/)
+    assert.match(await words('/browse', ann), /away npm npm Remote files/)
     assert.doesNotMatch(await words('/browse', ann), /Size|secret/)
   })
 
@@ -54,10 +54,7 @@ describe('the pages about repositories', () => {
     const { text } = await admin.get('/admin/new/repository?format=npm&type=virtual')
     const checked = [...text.matchAll(/name="member" value="(\w+)" checked/g)].map(([, key]) => key)
     assert.deepEqual(checked, ['one', 'three', 'two'])
-    assert.match(
-      wordsOf(text),
-      /secret Published here, private .*away From another registry, its upstream has problems/,
-    )
+    assert.match(wordsOf(text), /secret Local, private .*away Remote, its upstream has problems/)
   })
 
   it('members keep the order of the form, and move up by one place, also among equal priorities', async () => {

@@ -27,7 +27,8 @@ type Columns = Record<string, (format: DocumentedFormat) => unknown>
 /** The keys are the marks in clients/formats.md. */
 const TABLES: Record<string, Columns> = {
   clients: {
-    name: ({ name, alias }) => `\`${name}\`${alias ? ` (\`${alias}\`)` : ''}`,
+    name: ({ name }) => `\`${name}\``,
+    'also understood': ({ alias, synonyms = [] }) => [alias ?? [], synonyms].flat().join(', '),
     clients: ({ page }) => referenceOf(page).get('clients'),
     '`cairn run`': hasEnvironment,
     '`cairn connect`': canConnect,

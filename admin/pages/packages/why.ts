@@ -119,7 +119,7 @@ function memberRow(one: Member): Row {
       ? '—'
       : `${duration(one.age_seconds * 1000)} ago${one.stale ? '; the upstream does not answer' : ''}`
   return row(
-    html`<a href="${address.repository(one.key)}">${one.key}</a> <small>${one.repo_type === 'local' ? 'hosted' : one.repo_type}</small>`,
+    html`<a href="${address.repository(one.key)}">${one.key}</a> <small>${one.repo_type}</small>`,
     one.reason,
     one.until === null ? '—' : moment(one.until),
     age,

@@ -127,7 +127,7 @@ async function widerSource(rest: RestReader, repository: Repository, wider: stri
   const hasDependencies = (await formatIn(rest, repository))?.versioning === 'numbers'
   return (
     hasDependencies &&
-    html`<p class="note">${limit} For public packages from the same address, an administrator can combine it with a mirror.</p>`
+    html`<p class="note">${limit} For public packages from the same address, an administrator can combine it with a remote repository.</p>`
   )
 }
 

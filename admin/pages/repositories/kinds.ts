@@ -1,4 +1,4 @@
-/** The kinds of repositories in plain words, and what their formats can do. */
+/** The types of repositories as the console writes them, and what their formats can do. */
 import type { z } from 'zod'
 import type { RepositoryType } from '../../../protocol/contract/records/repositories.js'
 import { formatList, type formatShape, repositoryShape } from '../../../protocol/rest/shapes/records.js'
@@ -8,9 +8,9 @@ export type RepositoryJson = z.output<typeof repositoryShape>
 export type FormatJson = z.output<typeof formatShape>
 
 export const KINDS: Readonly<Record<RepositoryType, string>> = {
-  local: 'Published here',
-  remote: 'From another registry',
-  virtual: 'Several in one',
+  local: 'Local',
+  remote: 'Remote',
+  virtual: 'Virtual',
 }
 
 export function kindInWords(type: RepositoryType, snapshotOf: string | undefined): string {

@@ -37,7 +37,7 @@ export const repositoryListPages: readonly AdminPage[] = [
             ['', 'All'],
             ...byTitle(formats).map(({ name, title }): [string, string] => [name, title]),
           ]),
-          fields.select('repo_type', 'Kind', [['', 'All'], ...Object.entries(KINDS)]),
+          fields.select('repo_type', 'Type', [['', 'All'], ...Object.entries(KINDS)]),
         ])}
 ${listing(await repositoryTable(all.items, context, empty), pager(path, wanted, all, after))}`,
       }
@@ -69,7 +69,7 @@ async function repositoryTable(
     ),
   )
   const optional = [...(hasProjects ? ['Project'] : []), ...(sizes ? [numbers('Size')] : [])]
-  return table(['Repository', 'Format', 'Kind', ...optional], rows, empty)
+  return table(['Repository', 'Format', 'Type', ...optional], rows, empty)
 }
 
 /** Only auditors learn the sizes of many repositories at once. Both lists are in the order of keys, so they share a cursor. */

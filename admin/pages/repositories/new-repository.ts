@@ -1,4 +1,4 @@
-/** Leads through the creation of a repository: the ecosystem, then what it is for, then its name. */
+/** Leads through the creation of a repository: the format, then the type, then the key. */
 
 import { formatList, repositoryList, repositoryShape } from '../../../protocol/rest/shapes/records.js'
 import { filledValue } from '../../form.js'
@@ -17,12 +17,12 @@ export const NEW_REPOSITORY = '/admin/new/repository'
 const PURPOSES = [
   {
     type: 'set',
-    title: 'Yours and public ones',
+    title: 'Local, remote and virtual',
     text: 'Recommended: your own packages and those of another registry, at one address',
   },
-  { type: 'local', title: 'Only your own', text: 'Takes what is published here' },
-  { type: 'remote', title: KINDS.remote, text: 'Fetches what somebody asks for, and keeps a copy' },
-  { type: 'virtual', title: KINDS.virtual, text: 'One address for repositories that you have' },
+  { type: 'local', title: KINDS.local, text: 'Takes what you publish' },
+  { type: 'remote', title: KINDS.remote, text: 'Fetches from another registry, its upstream, and keeps a copy' },
+  { type: 'virtual', title: KINDS.virtual, text: 'One address for several repositories that you have' },
 ] as const
 type Purpose = (typeof PURPOSES)[number]
 
@@ -44,7 +44,7 @@ const wizard: AdminPage = {
     if (!format) return { title: 'New repository', trail, content: chooseFormat(formats, context) }
     const { items } = await rest.get(api`/repositories`, repositoryList, { format: format.name, limit: '1000' })
     return {
-      title: `New repository for ${format.title}`,
+      title: `New ${format.title} repository`,
       trail: [...trail, { text: 'Formats', path: NEW_REPOSITORY }],
       content: await chooseRest(format, items, context),
     }
@@ -126,7 +126,7 @@ async function createAll(rest: RestClient, drafts: readonly Draft[]): Promise<vo
 function effectOf(form: URLSearchParams): string {
   if (filledValue(form, 'key') === undefined) return ''
   const drafts = draftsFor(form)
-  const each = drafts.map(({ key, repo_type, upstream_url = 'the other registry', members = [] }) => {
+  const each = drafts.map(({ key, repo_type, upstream_url = 'its upstream', members = [] }) => {
     if (repo_type === 'local') return `${key} takes what you publish.`
     if (repo_type === 'remote') return `${key} keeps copies from ${upstream_url}.`
     return members.length === 0 ? `${key} has no members yet.` : `${key} looks in ${members.join(', then in ')}.`
@@ -160,9 +160,13 @@ async function chooseRest(
   const members = purpose.type === 'virtual' && (await memberChoices(rest, known))
   return html`<ul class="choices">${cards}</ul>
 ${forms.form('create', { button: 'Create', query: asked, hidden: asked }, (fields) => [
-  fields.text('key', 'Name', { value: freeName(format, purpose, known), required: true, hint: 'Part of the address' }),
+  fields.text('key', 'Key', {
+    value: freeName(format, purpose, known),
+    required: true,
+    hint: 'Its name in addresses and commands',
+  }),
   (purpose.type === 'remote' || purpose.type === 'set') && [
-    fields.text('upstream', 'Address of the other registry', { required: true, hint: format.upstream_hint ?? '' }),
+    fields.text('upstream', 'Address of the upstream', { required: true, hint: format.upstream_hint ?? '' }),
     settingFields(fields, format.remote_settings?.filter(({ choices }) => choices) ?? []),
   ],
   members && memberFields(fields, members, forms.typed('create')?.getAll('member') ?? []),
@@ -175,9 +179,8 @@ ${forms.form('create', { button: 'Create', query: asked, hidden: asked }, (field
 }
 
 /** The first name of this form that no repository has. */
-function freeName({ name, title }: FormatJson, { type }: Purpose, known: readonly RepositoryJson[]): string {
-  const word = /^[a-z]+$/i.test(title) ? title.toLowerCase() : name
-  const stem = type === 'set' ? word : `${word}-${type === 'virtual' ? 'all' : type}`
+function freeName({ name }: FormatJson, { type }: Purpose, known: readonly RepositoryJson[]): string {
+  const stem = type === 'set' ? name : `${name}-${type === 'virtual' ? 'all' : type}`
   const taken = new Set(known.map(({ key }) => key))
   const isFree = (one: string) =>
     (type === 'set' ? SET.map((ending) => one + ending) : [one]).every((key) => !taken.has(key))
@@ -186,7 +189,7 @@ function freeName({ name, title }: FormatJson, { type }: Purpose, known: readonl
   return free
 }
 
-/** The address may be right even so, since the other registry may be down for a moment. */
+/** The address may be right even so, since the upstream may be down for a moment. */
 async function createdWithProblem(made: readonly string[], problem: string, rest: RestReader): Promise<Html> {
   const [far = ''] = made
   return html`<h1>Created</h1><p class="notice" role="alert">${problem}. <a href="${address.repository(far)}/upstream">Check its address</a></p>

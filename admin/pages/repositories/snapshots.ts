@@ -10,7 +10,7 @@ import { repositoryOf } from './kinds.js'
 import { brief } from './sections.js'
 
 const ABOUT =
-  'A snapshot keeps what this repository offers at one moment, with all files, until it is deleted. Everybody who may read here may read it.'
+  'A snapshot keeps what this repository offers at one moment, with all files, until it is removed. Everybody who may read here may read it.'
 const UPSTREAMS =
   'Of upstreams it knows only the names that had been requested. Listed files are fetched on their first use, and then kept.'
 
@@ -29,10 +29,10 @@ export const snapshotPages: readonly AdminPage[] = [
           html`<code>${one.url}</code>`,
           administers &&
             forms.form('delete', {
-              button: 'Delete for good',
+              button: 'Remove for good',
               of: one.key,
-              label: `Delete for good: ${one.key}`,
-              danger: 'Delete',
+              label: `Remove for good: ${one.key}`,
+              danger: 'Remove',
             }),
         ),
       )
@@ -59,7 +59,7 @@ ${listing(table(['Snapshot', 'Taken', 'Address', ''], rows, 'There are no snapsh
       },
       delete: async ({ rest, params: { repository = '' }, of }) => {
         await rest.send('DELETE', api`/repositories/${of}`)
-        return told(repository, `Deleted the snapshot ${of}.`)
+        return told(repository, `Removed the snapshot ${of}.`)
       },
     },
   },

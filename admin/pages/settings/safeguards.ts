@@ -17,7 +17,7 @@ const UNDATED = [
   [
     'wait',
     'Wait',
-    'Their age counts from when they were first seen here. A new mirror of images or Go modules refuses them all at first',
+    'Their age counts from when they were first seen here. A new remote repository of images or Go modules refuses them all at first',
   ],
   ['allow', 'Allow', 'They are served at once, so the minimum age does not protect you from them'],
 ] as const

@@ -3,7 +3,7 @@ import { formats } from '../../../formats/index.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { ImportSupport } from '../../../protocol/format/imported-file.js'
 import type { ProductSupport } from '../../../protocol/format/imported-products.js'
-import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { aliasedFormatName } from '../../../protocol/format/own-name.js'
 
 export interface FormatWithImports {
   format: Format
@@ -38,7 +38,7 @@ export class ProductFormats {
       this.#find(given) ?? this.all.find(({ imports }) => imports.products?.[product]?.names?.includes(given))
     return (
       named?.format.name ??
-      ownFormatName(
+      aliasedFormatName(
         this.all.map(({ format }) => format),
         given,
       )

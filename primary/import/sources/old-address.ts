@@ -1,7 +1,7 @@
 /** Works out how clients reach a single repository after the switch, at the URL under which it was imported. */
 
 import type { Format } from '../../../protocol/format/format.js'
-import { ownFormatName } from '../../../protocol/format/own-name.js'
+import { aliasedFormatName } from '../../../protocol/format/own-name.js'
 import { addressOf } from '../../../protocol/registry/serving/url-forms.js'
 import type { SourceSettings } from '../source.js'
 
@@ -23,7 +23,7 @@ export function oldAddress({ host, pathname }: URL, format: Format): OldAddress 
     }
   const known = addressOf(pathname, {
     isFormat: (name) => name === format.name,
-    aliased: (name) => ownFormatName([format], name),
+    aliased: (name) => aliasedFormatName([format], name),
     rootOf: () => undefined,
     isKey: () => false,
   })

@@ -26,6 +26,7 @@ import {
   replacingSettings,
 } from '../../../protocol/rest/resources/section.js'
 import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
+import { ownTypeName } from '../../../protocol/rest/shapes/repository-type.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -75,8 +76,11 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
             isDeepStrictEqual(wanted.members, stored?.members) ? memberCalls(wanted, stored) : [],
         },
       },
-      normalize: (wanted) =>
-        typeof wanted.format === 'string' ? { ...wanted, format: ownFormatName(formats, wanted.format) } : wanted,
+      normalize: (wanted) => ({
+        ...wanted,
+        ...(typeof wanted.format === 'string' && { format: ownFormatName(formats, wanted.format) }),
+        ...('repo_type' in wanted && { repo_type: ownTypeName(wanted.repo_type) }),
+      }),
       defaults: ({ key, format, repo_type }) => ({
         name: key,
         merge_remote_members:

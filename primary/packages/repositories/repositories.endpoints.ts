@@ -26,6 +26,7 @@ import {
   repositoryJson,
   repositoryShape,
 } from '../../../protocol/rest/shapes/records.js'
+import { givenRepositoryType } from '../../../protocol/rest/shapes/repository-type.js'
 import { changedRules, checkNewRules, givesRules, ruleFields } from '../../../protocol/rest/shapes/rule-fields.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -125,7 +126,6 @@ const otherAuth = z
       'Credentials for other hosts at which the upstream has its files, under names of your choice. Each is sent only to addresses below its url, and is never returned; null removes one',
   })
 const setting = z.union([z.string().max(4096), z.number(), z.null()])
-const type = z.enum(['local', 'remote', 'virtual'])
 
 /** Describes the settings that the formats offer. */
 function settingsOf(formats: readonly Format[]) {
@@ -175,7 +175,7 @@ export function repositoryEndpoints(parts: {
       body: z.strictObject({
         key: z.string().min(1).max(200),
         format: z.string().min(1).max(64),
-        repo_type: type.default('local'),
+        repo_type: givenRepositoryType.default('local'),
         ...fields,
         members: z.array(z.string().max(63)).max(100).optional(),
       }),
@@ -240,7 +240,7 @@ export function repositoryEndpoints(parts: {
         // Accepted so that clients can send back a document that they have read; refused if they differ.
         key: z.string().optional(),
         format: z.string().optional(),
-        repo_type: type.optional(),
+        repo_type: givenRepositoryType.optional(),
         members: z.array(z.string()).optional(),
         created_at: z.string().optional(),
         snapshot_of: z.string().optional(),

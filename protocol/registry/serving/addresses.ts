@@ -12,7 +12,7 @@
 
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
-import { ownFormatName } from '../../format/own-name.js'
+import { aliasedFormatName } from '../../format/own-name.js'
 import type { RootRoute } from '../../format/root-route.js'
 import { type HttpRequest, withRequestView } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -47,7 +47,7 @@ export class Addresses {
     this.#roots = new Map(formats.flatMap((format) => (format.root === undefined ? [] : [[format.root, format]])))
     this.#forms = {
       isFormat: (name) => this.#formats.has(name) || metadata.repositories().some(({ format }) => format === name),
-      aliased: (name) => ownFormatName(formats, name),
+      aliased: (name) => aliasedFormatName(formats, name),
       isKey: (name) => metadata.repository(name) !== undefined,
       rootOf: (segment) => this.#roots.get(segment)?.name,
     }

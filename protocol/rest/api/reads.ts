@@ -30,6 +30,7 @@ import {
   tokenJson,
   tokenShape,
 } from '../shapes/records.js'
+import { givenRepositoryType } from '../shapes/repository-type.js'
 import { accessEndpoints } from './access.js'
 import { advisoryReads } from './advisories.js'
 import { compareEndpoint } from './compare.js'
@@ -77,7 +78,7 @@ function repositoryReads(reads: ReadOptions) {
       access: 'anyone',
       query: pageQuery.extend({
         format: z.string().max(64).optional(),
-        repo_type: z.enum(['local', 'remote', 'virtual']).optional(),
+        repo_type: givenRepositoryType.optional(),
         name: z.string().max(1024).optional().meta({ description: 'A part of the key' }),
       }),
       reply: repositoryList,
