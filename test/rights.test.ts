@@ -4,6 +4,14 @@ import { after, before, it } from 'node:test'
 import { type TestFleet, testFleet, until } from './support/fleet.js'
 
 const PASSWORD = 'another password of the tests'
+const STATUSES = {
+  'shop-files/open/a': 200,
+  'shop-files/sealed/a': 403,
+  'shop-files/sealed/notice': 200,
+  'other-files/a.key': 403,
+  'other-files/a.key.pub': 200,
+  'hidden-files/a': 404,
+}
 let fleet: TestFleet
 let dev: string
 
@@ -19,17 +27,20 @@ before(async () => {
   for (const [key, more] of [
     ['shop-files', { project: 'shop' }],
     ['other-files', {}],
+    ['hidden-files', {}],
   ] as const)
     await api('POST', '/api/v1/repositories', { key, format: 'generic', ...more })
   await api('POST', '/api/v1/grants', {
     group: 'crew',
     repository: '*',
     path: 'sealed/',
+    except: ['sealed/notice'],
     role: 'admin',
     effect: 'deny',
   })
-  for (const path of ['open/a', 'sealed/a'])
-    await fetch(`${fleet.primaryUrl}/repository/shop-files/${path}`, {
+  await api('POST', '/api/v1/grants', { user: 'dev', repository: 'other-files', except: ['*.key'], role: 'reader' })
+  for (const path of Object.keys(STATUSES))
+    await fetch(`${fleet.primaryUrl}/repository/${path}`, {
       method: 'PUT',
       headers: { authorization: fleet.admin },
       body: path,
@@ -49,10 +60,10 @@ const get = (side: number, path: string, authorization = dev) =>
   fetch([fleet.primaryUrl, ...fleet.nodeUrls][side] + path, { headers: { authorization } })
 
 async function seen(side: number): Promise<unknown[]> {
-  const paths = ['shop-files/open/a', 'shop-files/sealed/a', 'other-files/a'].map((path) => `/repository/${path}`)
+  const paths = Object.keys(STATUSES).map((path) => `/repository/${path}`)
   const statuses = await Promise.all(paths.map(async (path) => (await get(side, path)).status))
   const what = (await (await get(side, '/api/v1/users/dev/access')).json()) as { items: unknown[] }
-  return [...statuses, what]
+  return [statuses, what]
 }
 
 it('a group name that no URL can address is refused, since the group could never be removed', async () => {
@@ -60,10 +71,52 @@ it('a group name that no URL can address is refused, since the group could never
     await assert.rejects(fleet.api('POST', '/api/v1/groups', { name }), /no URL can address/)
 })
 
+it('an exception that leaves out everything or nothing is refused, also when the path changes', async () => {
+  const draft = { user: 'dev', repository: 'later', role: 'reader', path: 'docs' }
+  for (const [except, message] of [
+    ['docs', /leaves nothing/],
+    ['do*', /leaves nothing/],
+    ['*', /leaves nothing/],
+    ['drafts', /lies outside the grant's path docs/],
+    ['docs-old', /lies outside/],
+    ['', /except/],
+  ] as const)
+    await assert.rejects(fleet.api('POST', '/api/v1/grants', { ...draft, except: [except] }), message)
+  const { id } = Object(await fleet.api('POST', '/api/v1/grants', { ...draft, except: ['docs/drafts'] }))
+  await assert.rejects(fleet.api('PATCH', `/api/v1/grants/${id}`, { path: 'src' }), /lies outside/)
+})
+
+it('a change that does not name the exceptions of a grant keeps them, and the audit trail has them', async () => {
+  const draft = { user: 'dev', repository: 'later', role: 'reader', path: 'src', except: ['src/keys'] }
+  const { id } = Object(await fleet.api('POST', '/api/v1/grants', draft))
+  const changed = async (body: object) => {
+    const { path, is_exact, except } = Object(await fleet.api('PATCH', `/api/v1/grants/${id}`, body))
+    return [path, is_exact, except]
+  }
+  assert.deepEqual(await changed({ actions: ['write'] }), ['src', true, ['src/keys']])
+  assert.deepEqual(await changed({ path: '' }), ['', false, ['src/keys']])
+  assert.deepEqual(await changed({ except: [] }), ['', false, []])
+  await fleet.settled()
+  assert.match(
+    JSON.stringify(await fleet.api('GET', '/api/v1/admin/audit?action=grants.update')),
+    /"except":"src\/keys"/,
+  )
+})
+
+it('the right to audit every repository does not show the audit trail if it has exceptions', async () => {
+  const draft = { user: 'dev', repository: '*', role: 'auditor', except: ['payroll'] }
+  const grant = `/api/v1/grants/${Object(await fleet.api('POST', '/api/v1/grants', draft)).id}`
+  assert.equal((await get(0, '/api/v1/admin/audit')).status, 403)
+  await fleet.api('PATCH', grant, { except: [] })
+  assert.equal((await get(0, '/api/v1/admin/audit')).status, 200)
+  await fleet.api('DELETE', grant)
+  await fleet.settled()
+})
+
 it('a node decides and explains access as the primary does, even while cut off', async () => {
   const expected = await seen(0)
-  assert.deepEqual(expected.slice(0, 3), [200, 403, 404])
-  assert.match(JSON.stringify(expected[3]), /group crew is looker in project shop/)
+  assert.deepEqual(expected[0], Object.values(STATUSES))
+  assert.match(JSON.stringify(expected[1]), /reader does, except \*\.key\..*group crew is looker in project shop/)
   assert.deepEqual(await seen(1), expected)
   const who = '/api/v1/repositories/shop-files/access?path=open/a'
   const atPrimary = await (await get(0, who, fleet.admin)).json()

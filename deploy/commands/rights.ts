@@ -92,7 +92,10 @@ export function grantCommand(terminal: Terminal): Command {
         WHO: (grant) => SUBJECTS.flatMap((kind) => (grant[kind] ? [`${kind} ${grant[kind]}`] : [])),
         WHAT: ({ role, actions }) => role ?? actions,
         REPOSITORY: 'repository',
-        PATH: ({ path, is_exact }) => writtenPath(path, is_exact === true),
+        PATH: ({ path, is_exact, except }) => {
+          const exceptions = listOf(except).join(', ')
+          return `${writtenPath(path, is_exact === true)}${exceptions && ` except ${exceptions}`}`.trim()
+        },
         '': ({ warnings }) => listOf(warnings).join('; '),
       },
     }),
@@ -106,6 +109,7 @@ interface GrantFlags extends ClientFlags, UnknownNameFlags {
   group?: string
   token?: string
   path?: string
+  except?: string[]
   role?: string
   action?: string[]
   deny?: boolean
@@ -125,13 +129,14 @@ function createGrant(terminal: Terminal): Command {
     .addOption(new Option('--role <name>').conflicts('action'))
     .addOption(new Option('--action <action...>', 'one or more actions, instead of a role').choices(ACTIONS))
     .option('--path <path>', 'only this file, folder or package; with "*" at its end, all that begin like this')
+    .option('--except <path>', 'leave out this path, written like --path; repeatable', repeatable)
     .option('--deny', 'deny the actions, even if another grant allows them')
     .addOption(createAnyway())
     .action(async (repository: string, flags: GrantFlags) => {
-      const { user, group, token, path, role, action: actions } = flags
+      const { user, group, token, path, except, role, action: actions } = flags
       const exact = path !== undefined && namesOne(path) ? { is_exact: true } : {}
       const effect = flags.deny ? 'deny' : 'allow'
-      const draft = { user, group, token, repository, path, ...exact, role, actions, effect }
+      const draft = { user, group, token, repository, path, ...exact, except, role, actions, effect }
       const client = await connect(flags, terminal)
       const made = await givingRights(flags, (query) => client.call('POST /grants', { query, body: draft }))
       const covered = writtenPath(made.path ?? '', made.is_exact === true)

@@ -8,6 +8,7 @@ import { siteOf } from '../../protocol/format/download-site.js'
 import type { Format } from '../../protocol/format/format.js'
 import { isWithinLimits } from '../../protocol/registry/access/rule.js'
 import type { GuardRow } from '../../protocol/rest/shapes/protection.js'
+import { matches } from '../../protocol/runtime/glob.js'
 import { reaches } from '../../protocol/stores/metadata/inherited-rules.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 
@@ -83,6 +84,16 @@ const NEWER_RULES: readonly NewerRule[] = [
     usedIn: () => (repository) =>
       formatOf(repository)?.grammar?.baseOf !== undefined &&
       repository.rules?.blocked.some(({ versions }) => versions !== undefined) === true,
+  },
+  {
+    since: 9,
+    what: 'grants with exceptions (it refuses too much)',
+    guards: [],
+    usedIn: (records) => {
+      const excepting = records.accessAll('grant').filter(({ except }) => except !== undefined)
+      return ({ key, snapshot }) =>
+        excepting.some(({ repository }) => matches(repository, key) || matches(repository, snapshot?.source.key ?? key))
+    },
   },
 ]
 

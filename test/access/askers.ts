@@ -2,6 +2,8 @@
 
 import type { Step } from '../../protocol/contract/records/changes.js'
 import type { Action, GrantRecord, Subject, TokenRecord } from '../../protocol/contract/records/people.js'
+import { storedPaths } from '../../protocol/registry/access/grant-paths.js'
+import { writtenPath } from '../../protocol/registry/access/path.js'
 import { newToken } from '../../protocol/registry/access/token.js'
 import { access, type MemoryFleet, PASSWORD, user } from '../support/memory-fleet.js'
 import { type Asker, PROVISIONER, type Sentence } from './model.js'
@@ -43,6 +45,7 @@ export function sentences({ flower, absent }: { flower: string; absent: string }
     { who: 'planter', does: ['write'], where: 'mine', below: absent },
     { who: 'warned', does: ALL, where: 'mine' },
     { who: '@warned', not: true, does: ALL, where: 'mine', below: flower },
+    { who: 'excepted', does: ALL, where: 'mine', except: [flower] },
     { who: 'banned', does: ['read'], where: 'mine' },
     { who: '@banned', not: true, does: ['read'], where: 'mine' },
     { who: '@banned', not: true, does: ['read'], where: 'open' },
@@ -74,6 +77,7 @@ const USERS: Record<string, string[]> = {
   'guest of a folder': [],
   planter: [],
   warned: ['warned'],
+  excepted: [],
   banned: ['banned'],
   [PROVISIONER]: [],
 }
@@ -183,7 +187,8 @@ function project(): Step {
 }
 
 /** The rights of a node are in its record, those of project members in their roles. */
-function grantOf({ who, not, does, where, below = '' }: Sentence, index: number, tokens: Map<string, string>): Step[] {
+export function grantOf(sentence: Sentence, index: number, tokens: Map<string, string>): Step[] {
+  const { who, not, does, where, below = '', except = [] } = sentence
   if ([NODE, 'member', 'gardener', 'head'].includes(who)) return []
   const token = tokens.get(who)
   const subject: Subject =
@@ -194,7 +199,8 @@ function grantOf({ who, not, does, where, below = '' }: Sentence, index: number,
         : { kind: 'user', name: who }
   const id = `sentence-${index}`
   const said: Partial<GrantRecord> = not ? { effect: 'deny', actions: [], denied: [...does] } : { actions: [...does] }
-  const record: GrantRecord = { id, subject, repository: where, path: below, actions: [], ...said }
+  const paths = storedPaths({ path: below, except: except.map((one) => writtenPath(one, false)) }, said.effect)
+  const record: GrantRecord = { id, subject, repository: where, ...paths, actions: [], ...said }
   return [{ kind: 'access', subject: 'grant', id, record }]
 }
 

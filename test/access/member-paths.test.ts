@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { formats } from '../../formats/index.js'
 import type { GrantRecord } from '../../protocol/contract/records/people.js'
+import { storedPaths } from '../../protocol/registry/access/grant-paths.js'
 import { kitOf } from '../formats/kits.js'
 import { access, grant, MemoryFleet, user } from '../support/memory-fleet.js'
 import { type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
@@ -21,6 +22,8 @@ for (const format of formats)
       actions: [],
       denied: ['read'],
     })
+    const allBut = (name: string) =>
+      storedPaths({ path: '', except: [folderOf(name).replace(/[^/]$/, '$&*')] }, 'allow')
     let fleet: MemoryFleet
     let upstream: ScriptedUpstream
     let ann: string
@@ -60,6 +63,7 @@ for (const format of formats)
       const readers = [
         await userWith(['own'], ['own', deny('tulip')]),
         await userWith(['own', { path: folderOf('rose') }]),
+        await userWith(['own', allBut('tulip')]),
       ]
       const whole = await routesAbout('tulip', ann)
       const ofRose = await routesAbout('rose', ann)
@@ -81,13 +85,15 @@ for (const format of formats)
     })
 
     if (['cargo', 'nuget', 'pypi'].includes(format.name))
-      it(`a deny that spells a ${format.name} name in capitals hides that package`, async () => {
-        const [capitals, small] = [
+      it(`a deny or an exception that spells a ${format.name} name in capitals hides that package`, async () => {
+        const [excepted, capitals, small] = [
+          await userWith(['own', allBut('TuLip')]),
           await userWith(['own'], ['own', deny('TuLip')]),
           await userWith(['own'], ['own', deny('tulip')]),
         ]
         for (const key of ['own', 'all'])
-          assert.deepEqual(await routesAbout('tulip', capitals, key), await routesAbout('tulip', small, key))
+          for (const reader of [capitals, excepted])
+            assert.deepEqual(await routesAbout('tulip', reader, key), await routesAbout('tulip', small, key))
       })
 
     it(`a denied ${format.name} name is not looked up at the upstream, also if no member has it`, async () => {

@@ -13,6 +13,8 @@ export interface Sentence {
   /** `*` means every repository. */
   where: string
   below?: string
+  /** The sentence says nothing about the paths that begin with one of these. */
+  except?: readonly string[]
 }
 
 /** `invalid`: the credentials are not valid (any more). */
@@ -39,7 +41,10 @@ export interface World {
 }
 
 export function may({ sentences }: World, asker: Asker, action: Action, place: Place, path?: string): boolean {
-  const covers = ({ below = '' }: { below?: string }) => (path === undefined ? below === '' : path.startsWith(below))
+  const covers = ({ below = '', except = [] }: Pick<Sentence, 'below' | 'except'>) =>
+    path === undefined
+      ? below === '' && except.length === 0
+      : path.startsWith(below) && !except.some((one) => path.startsWith(one))
   const isHere = ({ where }: { where: string }) => where === '*' || where === place.key
   const fits = (one: Pick<Sentence, 'does' | 'where'>) =>
     isHere(one) && (one.does.includes(action) || one.does.includes('admin'))

@@ -9,6 +9,7 @@ import { formats } from '../../formats/index.js'
 import { type ArtifactsOptions, artifactEndpoints } from '../../primary/packages/repositories/artifacts.endpoints.js'
 import type { FileRecord } from '../../protocol/contract/records/packages.js'
 import type { Action, GrantRecord } from '../../protocol/contract/records/people.js'
+import { storedPaths } from '../../protocol/registry/access/grant-paths.js'
 import { requireDownload } from '../../protocol/registry/access/visible-files.js'
 import { serveApi } from '../../protocol/rest/api/serve.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -44,6 +45,8 @@ for (const format of formats)
       denied,
       ...(path.endsWith('/') ? {} : { exact: true }),
     })
+
+    const allBut = (...except: string[]) => storedPaths({ path: '', except }, 'allow')
 
     /** Returns the credentials of a new user who has these grants in the repository `key`. */
     async function userWith(key: string, ...grants: Partial<GrantRecord>[]): Promise<string> {
@@ -100,6 +103,26 @@ for (const format of formats)
         assert.deepEqual(await aboutPackage(key, await userWith(key, { path: folder })), byName)
       })
 
+      it(`an exception gives what a deny gives in a ${kind}, until another grant covers it`, async () => {
+        const routes = async (...grants: Partial<GrantRecord>[]) =>
+          (await answers(key, await userWith(key, ...grants))).map(({ route, body, isNamed }) =>
+            isNamed || body.includes(NAME) ? `${route} ${sha256(body)}` : route,
+          )
+        const paths = files.map(({ path }) => path)
+        for (const except of [[folder], paths, paths.slice(-1)])
+          assert.deepEqual(await routes(allBut(...except)), await routes({}, ...except.map((one) => deny(one, ALL))))
+        const whole = await aboutPackage(key, await userWith(key, {}))
+        assert.deepEqual(await aboutPackage(key, await userWith(key, allBut(folder), { path: folder })), whole)
+      })
+
+      it(`a deny of everything except a package leaves what an allow of that package gives in a ${kind}`, async () => {
+        const others = { ...deny('/', ALL), ...storedPaths({ path: '', except: [folder] }, 'deny') }
+        assert.deepEqual(
+          await aboutPackage(key, await userWith(key, {}, others)),
+          await aboutPackage(key, await userWith(key, { path: folder })),
+        )
+      })
+
       it(`no route of a ${kind} sends a denied file`, async () => {
         for (const { digest, path } of files) {
           const sent = await answers(key, await userWith(key, {}, deny(path, ALL)))
@@ -125,10 +148,11 @@ for (const format of formats)
       })
     }
 
-    it(`no route of a virtual ${format.name} repository sends a file that is denied in its member`, async () => {
+    it(`no route of a virtual ${format.name} repository sends a file that is denied or excepted in its member`, async () => {
       await fleet.repository('open', format.name, { type: 'virtual', members: ['own'] })
       for (const { digest, path } of files) {
-        const sent = await answers('open', await userWith('own', {}, deny(path, ALL)))
+        const readers = [await userWith('own', {}, deny(path, ALL)), await userWith('own', allBut(path))]
+        const sent = (await Promise.all(readers.map((reader) => answers('open', reader)))).flat()
         assert.deepEqual(
           sent.filter(({ body }) => sha256(body) === digest).map(({ route }) => route),
           [],
@@ -158,12 +182,14 @@ for (const format of formats)
         }
       })
 
-    it(`a deny on a folder or a file keeps a ${format.name} package from being published there`, async () => {
+    it(`a deny or an exception on a folder or a file keeps a ${format.name} package from being published there`, async () => {
       await fleet.repository('new', format.name, { public: false })
       const publish = (as: string) => plant(fleet.client('primary', as), '/repository/new', format.name, NAME)
       await assert.rejects(publish(await userWith('new', {}, deny(folder, ['write']))), /: 403 /)
       const denies = files.map(({ path }) => deny(path, ['write']))
       await assert.rejects(publish(await userWith('new', {}, ...denies)), /: 403 /)
+      for (const except of [[folder], files.map(({ path }) => path)])
+        await assert.rejects(publish(await userWith('new', allBut(...except))), /: 403 /)
       await publish(await userWith('new', { path: folder }, deny(folder, ['delete'])))
     })
 

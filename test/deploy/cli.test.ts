@@ -665,6 +665,12 @@ describe('identity providers, trust rules and access', () => {
         '/api/v1/grants?unknown=accept',
         { group: 'later', repository: 'files', path: 'firmware', is_exact: true, role: 'reader', effect: 'allow' },
       ],
+      [
+        'grant create files --user ann --role reader --except keys --except *.pem',
+        'POST',
+        '/api/v1/grants?unknown=refuse',
+        { user: 'ann', repository: 'files', except: ['keys', '*.pem'], role: 'reader', effect: 'allow' },
+      ],
       ['grant delete id-2', 'DELETE', '/api/v1/grants/id-2'],
       [
         'repo create npm-shop --format npm --project shop',
@@ -831,9 +837,15 @@ describe('identity providers, trust rules and access', () => {
     answering(200, grant)
     const args = ['--user', 'ann', '--role', 'reader', '--path', 'lib-']
     assert.match((await run('grant', 'create', 'files', ...args)).err, /all paths that begin with lib-/)
-    const [exact, warnings] = [{ ...grant, path: 'docs', is_exact: true }, ['There is no repository files']]
+    const [exact, warnings] = [
+      { ...grant, path: 'docs', is_exact: true, except: ['docs/a', 'docs/b*'] },
+      ['There is no repository files'],
+    ]
     answering(200, { items: [{ ...grant, warnings }, exact], next: null })
-    assert.match((await run('grant', 'list')).out, /files +lib-\* +There is no repository files\n.* files +docs$/m)
+    assert.match(
+      (await run('grant', 'list')).out,
+      /files +lib-\* +There is no repository files\n.* files +docs except docs\/a, docs\/b\*$/m,
+    )
   })
 
   it('access explain lists who has access, or what a user may do, with reasons', async () => {

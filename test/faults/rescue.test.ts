@@ -75,7 +75,7 @@ describe('a primary that burned down', () => {
     keepSecrets({ password: PASSWORD })
     await api('POST', '/api/v1/users', { username: 'alice', password: PASSWORD })
     await api('POST', '/api/v1/repositories', { key: 'own', format: 'generic', repo_type: 'local', is_public: false })
-    await api('POST', '/api/v1/grants', { user: 'alice', repository: 'own', actions: ['read'] })
+    await api('POST', '/api/v1/grants', { user: 'alice', repository: 'own', actions: ['read'], except: ['keys'] })
     await api('POST', '/api/v1/repositories', { key: 'signed', format: 'debian', repo_type: 'local', is_public: true })
     for (const version of ['1.0.0', '1.1.0']) await book.publish(fleet.primary.url, 'left', version)
     ;[lost, kept, secret] = [randomBytes(2_500_000), randomBytes(3_000_000), randomBytes(70_000)]
@@ -176,6 +176,10 @@ describe('a primary that burned down', () => {
     assert.equal(sha256(Buffer.from(await (await file(fleet.primary.url, 'read')).arrayBuffer())), sha256(kept))
     const wrong = await fetch(`${fleet.primary.url}/repository/own/secret`)
     assert.equal(wrong.status, 401)
+    assert.match(
+      JSON.stringify(await fleet.api('GET', '/api/v1/grants')),
+      /"path":"","is_exact":false,"except":\["keys"\]/,
+    )
   })
 
   it('signs indexes with the keys that it had, and has built those again that no node had read', async () => {

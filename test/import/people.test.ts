@@ -135,7 +135,8 @@ describe('importing people and rights', () => {
     await world.accounts.users.create({ name: 'other' }, 'admin')
     await world.apply({ ...TEAM, rights: [reads({ kind: 'everybody' }, { except: [{ path: 'secret/' }] })] })
     for (const name of [undefined, 'other', 'ann']) assert.equal(world.may(name, 'read', 'libs', 'secret/a'), false)
-    assert.ok(world.may('ann', 'read', 'libs', 'open/a'))
+    for (const name of [undefined, 'other', 'ann']) assert.ok(world.may(name, 'read', 'libs', 'open/a'))
+    assert.equal(world.state.accessAll('grant').length, 1)
   })
 
   it('a user of a directory gets the prepared account only through the provider that the plan names', async () => {

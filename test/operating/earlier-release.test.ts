@@ -3,7 +3,7 @@
  * dependencies. The tests are skipped in a copy without the history.
  */
 import assert from 'node:assert/strict'
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,10 +15,10 @@ import { type Rest, signIn } from '../../bench/rig/rest.js'
 import { Rig } from '../../bench/rig/rig.js'
 import { untilReady } from '../../bench/rig/served.js'
 import { packageRoot } from '../../deploy/root.js'
+import { extractRelease, RELEASE, skipWithoutRelease } from '../support/earlier-release.js'
 import { until } from '../support/fleet.js'
 import { freePortOfUp } from '../support/ports.js'
 
-const RELEASE = '015cd06a'
 const SOURCES = ['package.json', 'migrations', 'protocol', 'primary', 'node', 'formats', 'admin', 'deploy']
 /** The earlier release imports these packages, which are no dependencies today. It calls them only for traces, and beyond the loopback address. */
 const UNUSED_IMPORTS = {
@@ -34,9 +34,8 @@ const FOLLOW_MS = 120_000
 
 const run = promisify(execFile)
 const today = packageRoot()
-const hasHistory = spawnSync('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: today }).status === 0
 
-describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git history lacks that release' }, () => {
+describe(`the data of release ${RELEASE}`, { skip: skipWithoutRelease }, () => {
   const rig = new Rig()
   const password = randomBytes(12).toString('hex')
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('CAIRN_'))
@@ -58,11 +57,15 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
   const status = async (url: string, name: string) =>
     (await fetch(`${url}/repository/files/${name}`, { method: 'HEAD' })).status
 
-  async function up(root: string): Promise<void> {
+  async function up(root: string, nodes = [node()]): Promise<void> {
     await running?.stop(FOLLOW_MS)
-    const args = [program(root), 'up', '--nodes', '1', '--port', String(port), '--data', data()]
+    const args = [program(root), 'up', '--nodes', String(nodes.length), '--port', String(port), '--data', data()]
     running = await start(rig, process.execPath, args, { env, cwd: dir })
-    await untilReady(running, [`${primary()}/ready`, `${node()}/ready`], START_MS)
+    await untilReady(
+      running,
+      [primary(), ...nodes].map((url) => `${url}/ready`),
+      START_MS,
+    )
   }
 
   async function assertServed(expected: Record<string, Buffer>): Promise<void> {
@@ -78,9 +81,7 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
     dir = await rig.directory()
     rig.onClose(() => killFamily(data()))
     port = await freePortOfUp()
-    await mkdir(earlier())
-    await run('git', ['archive', '--output', join(dir, 'earlier.tar'), RELEASE, ...SOURCES], { cwd: today })
-    await run('tar', ['-xf', join(dir, 'earlier.tar'), '-C', earlier()])
+    await extractRelease(earlier(), SOURCES)
     await symlink(join(today, 'node_modules'), join(earlier(), 'node_modules'))
     for (const [folder, names] of Object.entries(UNUSED_IMPORTS)) {
       await mkdir(join(earlier(), folder), { recursive: true })
@@ -99,8 +100,31 @@ describe(`the data of release ${RELEASE}`, { skip: !hasHistory && 'the Git histo
   })
   after(() => rig.close())
 
-  it('files of the earlier release are served after an upgrade, beside new files in packs', async () => {
+  it('a node of the earlier release opens no excepted path, and applies the exceptions after its upgrade', async () => {
+    await up(today, [])
+    const args = [program(earlier()), 'node', '--data', data('node-1'), '--port', String(port + 1)]
+    const older = await start(rig, process.execPath, args, { env, cwd: dir })
+    await untilReady(older, [`${node()}/ready`], START_MS)
+    await rest.createRepository('allowing', 'generic', false)
+    await rest.createRepository('denying', 'generic', true)
+    const paths = ['allowing/open', 'allowing/secret', 'denying/open', 'denying/secret']
+    for (const path of paths) await rest.put(`/repository/${path}`, files.small)
+    const grant = { user: 'anonymous', role: 'reader' }
+    await rest.post('/api/v1/grants', { ...grant, repository: 'allowing', except: ['secret'] })
+    await rest.post('/api/v1/grants', { ...grant, repository: 'denying', effect: 'deny', except: ['open'] })
+    await put('granted', files.small)
+    await assertServed({ granted: files.small })
+    const served = (url: string) =>
+      Promise.all(paths.map(async (path) => (await fetch(`${url}/repository/${path}`, { method: 'HEAD' })).ok))
+    assert.deepEqual(await served(primary()), [true, false, true, false])
+    assert.deepEqual(await served(node()), [false, false, false, false])
+    await older.stop(FOLLOW_MS)
     await up(today)
+    await assertServed({ granted: files.small })
+    assert.deepEqual(await served(node()), await served(primary()))
+  })
+
+  it('files of the earlier release are served after an upgrade, beside new files in packs', async () => {
     const added = { new: randomBytes(1000), copy: files.small }
     for (const [name, bytes] of Object.entries(added)) await put(name, bytes)
     await assertServed({ ...files, ...added })

@@ -56,11 +56,21 @@ describe('the pages about rights', () => {
     await withdrawAll()
   })
 
+  it('a grant with exceptions is saved from the form, and named with them in every sentence', async () => {
+    const made = await give({ who: 'ann', repository: 'team-a', except: ' secret \r\n\r\n<b>*\r\n' })
+    const sentence = /may read and publish in team-a, except secret, &#60;b&#62;\*\./
+    for (const page of [made.location, '/browse/team-a/access']) assert.match(words(await admin.get(page)), sentence)
+    assert.match(words(await ann.get('/admin/rights')), sentence)
+    assert.deepEqual([await put(asAnn, 'team-a/secret/c'), await put(asAnn, 'team-a/secrets/c')], [403, 201])
+    await withdrawAll()
+  })
+
   it('refuse what is probably a mistake, until it is saved anyway', async () => {
     const mistakes: [Fields, string][] = [
       [{ who: 'web taem', repository: 'team-a' }, 'There is no user or group web taem'],
       [{ who: 'ann', repository: 'taem-a' }, 'There is no repository taem-a'],
       [{ who: 'ann', repository: 'team-a', path: 'dosc/' }, 'There is nothing at dosc/ in team-a yet'],
+      [{ who: 'ann', repository: 'team-a', except: 'secert' }, 'There is nothing at secert in team-a yet'],
       [{ who: 'everybody', repository: 'other' }, 'This lets anybody change packages without a log-in'],
     ]
     for (const [fields, reason] of mistakes) {

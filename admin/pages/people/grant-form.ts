@@ -60,6 +60,10 @@ export function grantCreation(context: PageContext, start: GrantStart): Pick<Pag
       within: 'repository',
       hint: 'Or a package or file. Empty: the whole repository',
     }),
+    fields.area('except', 'Except', {
+      rows: 2,
+      hint: 'Folders, packages or files that this grant leaves out, one on each line',
+    }),
     fields.radios('level', 'May', LEVELS, 'developer'),
     fields.more('More: denials, single actions, roles, tokens', [
       fields.check('effect', 'Deny it instead', {
@@ -102,6 +106,10 @@ function rightsIn(form: URLSearchParams) {
   return {
     repository: filledValue(form, 'repository') ?? '',
     path: filledValue(form, 'path') ?? '',
+    except: (form.get('except') ?? '')
+      .split('\n')
+      .map((line) => line.trim())
+      .filter(Boolean),
     effect: form.get('effect') === 'deny' ? ('deny' as const) : ('allow' as const),
     role: filledValue(form, 'role') ?? (actions.length === 0 ? filledValue(form, 'level') : undefined),
     actions: actions.length === 0 ? undefined : actions,
@@ -109,14 +117,14 @@ function rightsIn(form: URLSearchParams) {
 }
 
 function effectOf(typed: URLSearchParams): Content {
-  const { repository, path, effect, role = '', actions = LEVEL_ACTIONS.get(role) } = rightsIn(typed)
+  const { repository, path, except, effect, role = '', actions = LEVEL_ACTIONS.get(role) } = rightsIn(typed)
   const [who, token] = [filledValue(typed, 'who'), filledValue(typed, 'token')]
   if (repository === '' || (who ?? token) === undefined) return undefined
   const everybody = effect === 'deny' ? 'Visitors without a log-in' : 'Everybody, even without a log-in,'
   const isEverybody = who === EVERYBODY || who === ANONYMOUS
   const holder = isEverybody ? everybody : (who?.replace(/^(?=(?:user|group) )/, 'The ') ?? `The token ${token}`)
   const permission = actions ? permissionOf(effect, actions) : `may ${effect === 'deny' ? 'not ' : ''}act as ${role}`
-  return html`<strong>${holder}</strong> ${permission} ${placeOf(repositoriesOf(repository), path, true)}.${isEverybody && effect === 'deny' && ` ${ANONYMOUS_DENY}`}`
+  return html`<strong>${holder}</strong> ${permission} ${placeOf(repositoriesOf(repository), { path, is_exact: true, except })}.${isEverybody && effect === 'deny' && ` ${ANONYMOUS_DENY}`}`
 }
 
 /** One field takes users and groups. "user NAME" and "group NAME" tell them apart where both exist. */
@@ -142,7 +150,7 @@ async function holderOf({ rest, form }: FormSubmission): Promise<GrantHolder> {
 /** Refuses what is allowed but probably not meant: a mistyped place, or more than reading for the whole world. */
 async function refuseMistakes(
   submission: FormSubmission,
-  { user, repository, path, effect, role, actions }: GrantHolder & ReturnType<typeof rightsIn>,
+  { user, repository, path, except, effect, role, actions }: GrantHolder & ReturnType<typeof rightsIn>,
 ): Promise<void> {
   const onlyReads = role === 'reader' || actions?.join() === 'read'
   if (user === ANONYMOUS && effect === 'allow' && !onlyReads)
@@ -150,6 +158,10 @@ async function refuseMistakes(
       'invalid',
       'This lets anybody change packages without a log-in. Choose Read, or save anyway',
     )
+  for (const one of [path, ...except]) await demandPlace(submission, repository, one)
+}
+
+async function demandPlace(submission: FormSubmission, repository: string, path: string): Promise<void> {
   const name = path.replace(/^\/|\/$/g, '')
   if (repository.includes('*') || name.includes('*') || !namesOne(name)) return
   await demandExisting(submission, 'repository', [repository])

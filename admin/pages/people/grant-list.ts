@@ -21,18 +21,18 @@ export function grantSentences(grants: readonly Grant[], context: PageContext, e
 
 /** The sentence as plain text. */
 export function grantNotice(grant: Grant): string {
-  const { effect, actions, repository, path, is_exact } = grant
+  const { effect, actions, repository, path, is_exact, except } = grant
   const permission = effect === 'deny' ? `may not ${verbsOf(actions, 'or')}` : `may ${verbsOf(actions)}`
   const where = `${path && `${writtenPath(path, is_exact)} of `}${repository === '*' ? 'all repositories' : repository}`
-  return `${holderOf(grant)} ${permission} in ${where}.`
+  return `${holderOf(grant)} ${permission} in ${where}${except.length > 0 ? `, except ${except.join(', ')}` : ''}.`
 }
 
 function sentenceOf(grant: Grant, { forms, administers, audits }: PageContext): Sentence {
-  const { id, effect, actions, repository, path, is_exact, warnings } = grant
+  const { id, effect, actions, repository, warnings } = grant
   const page = audits ? pageOf(grant) : undefined
   const holder = page === undefined ? holderOf(grant) : html`<a href="${page}">${holderOf(grant)}</a>`
   return {
-    text: html`<strong>${holder}</strong> ${permissionOf(effect, actions)} ${placeOf(repositoriesOf(repository), path, is_exact)}.${warnings.map((text) => html` <span class="tag wait">${text}</span>`)}`,
+    text: html`<strong>${holder}</strong> ${permissionOf(effect, actions)} ${placeOf(repositoriesOf(repository), grant)}.${warnings.map((text) => html` <span class="tag wait">${text}</span>`)}`,
     actions:
       administers && forms.form('withdraw', { button: 'Remove', of: id, label: `Remove: ${grantNotice(grant)}` }),
   }

@@ -27,11 +27,21 @@ export function permissionOf(effect: 'allow' | 'deny', actions: readonly string[
   return `may ${verbsOf(actions.includes('admin') ? ['read', 'write', 'delete', 'admin'] : actions)}`
 }
 
-/** For example 'in firmware/ of downloads'. `isExact`: the path is not the beginning of other names. */
-export function placeOf(repositories: Content, path: string, isExact: boolean): Content {
-  if (path === '') return html`in ${repositories}`
-  if (path.endsWith('/') || (isExact && namesOne(path))) return html`in <code>${path}</code> of ${repositories}`
-  return html`in paths like <code>${path.replace(/\*?$/, '*')}</code> of ${repositories}`
+/** The paths of a grant, as REST has them. */
+export interface CoveredPaths {
+  path: string
+  /** The path is not the beginning of other names. */
+  is_exact: boolean
+  except: readonly string[]
+}
+
+/** For example 'in firmware/ of downloads, except firmware/keys'. */
+export function placeOf(repositories: Content, { path, is_exact, except }: CoveredPaths): Content {
+  const exceptions = except.map((one, i) => html`${i === 0 ? ', except' : ','} <code>${one}</code>`)
+  if (path === '') return html`in ${repositories}${exceptions}`
+  if (path.endsWith('/') || (is_exact && namesOne(path)))
+    return html`in <code>${path}</code> of ${repositories}${exceptions}`
+  return html`in paths like <code>${path.replace(/\*?$/, '*')}</code> of ${repositories}${exceptions}`
 }
 
 /** A key, or a pattern of keys. */

@@ -53,14 +53,21 @@ export async function rightsOf(
   const rights = new Map<string, { source: RightSource; keys: Set<string> }>()
   for (const { repository: key, sources } of may.items)
     for (const source of sources.filter(({ grant }) => grant === null || !listed.includes(grant))) {
-      const same = JSON.stringify([source.effect, source.actions, source.path, source.is_exact, originOf(source)])
+      const same = JSON.stringify([
+        source.effect,
+        source.actions,
+        source.path,
+        source.is_exact,
+        source.except,
+        originOf(source),
+      ])
       const right = rights.get(same) ?? { source, keys: new Set() }
       rights.set(same, right)
       right.keys.add(key)
     }
   if (rights.size === 0) return undefined
   const lines = [...rights.values()].map(({ source, keys }) => ({
-    text: html`${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys], source), source.path, source.is_exact)}. <small class="origin">${originOf(source)}</small>`,
+    text: html`${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys], source), source)}. <small class="origin">${originOf(source)}</small>`,
   }))
   const onPath = may.items.map(
     (one) => html`<p>At <code>${path}</code> of ${one.repository}: ${verbsOf(one.actions) || 'nothing'}.</p>`,

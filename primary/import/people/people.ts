@@ -46,16 +46,11 @@ export interface SourceRight {
   paths?: RightPath[] | undefined
   /** Paths that this right leaves out. Another right may cover them. */
   except?: RightPath[] | undefined
-  /**
-   * For a right of everybody: users who are created here later may have it without its exceptions. Anonymous clients then get it, and the
-   * source must give the imported users a right of their own.
-   */
-  sparesNewUsers?: true
   /** The source's name for the right, for use in messages: `the role devs`. */
   origin: string
 }
 
-/** The fields mean the same as in `GrantRecord`. An exact path has no slash at its end. */
+/** The fields mean the same as in `GrantCoverage`. */
 export interface RightPath {
   path: string
   exact?: true

@@ -102,6 +102,6 @@ export function deniesFor(
 }
 
 /** What a grant says, wherever it applies. */
-function saysOf({ subject, path, exact, actions, role, effect, denied }: GrantRecord): string {
-  return JSON.stringify([subject.kind, subject.name, path, exact, actions, role, effect, denied])
+function saysOf({ subject, path, exact, except, within, actions, role, effect, denied }: GrantRecord): string {
+  return JSON.stringify([subject.kind, subject.name, path, exact, except, within, actions, role, effect, denied])
 }

@@ -3,9 +3,16 @@ import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { Action, GrantRecord } from '../../../protocol/contract/records/people.js'
-import { literalPrefix, namesOne } from '../../../protocol/registry/access/path.js'
+import {
+  coverageOf,
+  faultOfException,
+  type GrantCoverage,
+  overlaps,
+  storedPaths,
+} from '../../../protocol/registry/access/grant-paths.js'
+import { namesOne, writtenPath } from '../../../protocol/registry/access/path.js'
 import { BUILT_IN_ROLES } from '../../../protocol/registry/access/roles.js'
-import { grantSource, isEverybody, isForEverybody, type RuleSource } from '../../../protocol/registry/access/rule.js'
+import { grantSource, isEverybody, isForEverybody } from '../../../protocol/registry/access/rule.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { effect, grantList, grantShape } from '../../../protocol/rest/shapes/grants.js'
@@ -13,7 +20,6 @@ import { pageFrom, pageQuery } from '../../../protocol/rest/shapes/page.js'
 import { actions } from '../../../protocol/rest/shapes/records.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
-import { intersectPrefixes } from '../../../protocol/runtime/prefixes.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { groupNames } from './groups.js'
@@ -42,6 +48,13 @@ const isExact = z.boolean().meta({
   description:
     'The path names one file, folder or package: "docs" covers docs/a, but not docs-old/a. Without effect on a path that ends with one of /*-._. Default: true for a grant that allows, so that nobody gets more than was meant, and false for a deny',
 })
+const except = z
+  .array(path.min(1).meta({ description: 'A file, folder or package; with "*" at its end, all that begin like this' }))
+  .max(200)
+  .meta({
+    description:
+      'Paths that this grant leaves out, written from the root of the repository. Other grants decide about them. Older nodes ignore an allow that has exceptions, and apply a deny without them',
+  })
 const actionList = z.array(actions).min(1).max(5)
 const role = z.string().min(1).max(63).meta({ description: 'Used instead of actions' })
 const subjectName = z.string().min(1).max(128)
@@ -56,6 +69,7 @@ const draft = z.strictObject({
   pattern: pattern.optional().meta({ description: 'Another name for `repository`' }),
   path: path.optional(),
   is_exact: isExact.optional(),
+  except: except.optional(),
   effect: effect.default('allow'),
   role: role.optional(),
   actions: actionList.optional(),
@@ -94,8 +108,9 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
       }),
       reply: grantList,
       handle: async ({ repository, query }) => {
+        const asked = { path: query.path ?? '', exact: namesOne(query.path ?? '') }
         const applies = (grant: GrantRecord) =>
-          matches(grant.repository, repository.key) && mayCover(grantSource(grant, metadata), query.path ?? '')
+          matches(grant.repository, repository.key) && overlaps(coverageOf(grant), asked)
         return grantPage(metadata.accessAll('grant').filter(applies), metadata, query)
       },
     }),
@@ -116,18 +131,16 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
           id: randomUUID(),
           subject,
           repository: repositoryOf(body),
-          ...pathOf(body.path ?? '', body.is_exact ?? body.effect !== 'deny', body.effect),
+          ...pathsOf(
+            { path: body.path ?? '', exact: body.is_exact ?? body.effect !== 'deny', except: body.except },
+            body.effect,
+          ),
           ...actionsOrRole(body, body.effect, metadata),
         }
         refusePointless(record, metadata)
         refuseOnSnapshot(record, metadata)
         if (query.unknown === 'refuse') refuseUnknown(record, metadata)
-        Object.assign(note, {
-          subject: `${subject.kind} ${subject.name}`,
-          repository: record.repository,
-          effect: body.effect,
-          actions: record.role ?? grantSource(record, metadata).actions.join(' '),
-        })
+        Object.assign(note, auditNote(record, metadata))
         await write(record.id, record, principal.name)
         response.headers.location = `${API}/grants/${record.id}`
         return grantJson(record, metadata)
@@ -152,26 +165,29 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
         repository: pattern.optional(),
         path: path.optional(),
         is_exact: isExact.optional(),
+        except: except.optional(),
         role: role.optional(),
         actions: actionList.optional(),
       }),
       query: unknownNames,
       reply: grantShape,
-      handle: async ({ params, query, body, principal }) => {
+      handle: async ({ params, query, body, principal, note }) => {
         const known = existing(metadata, params.id)
-        const { exact, ...before } = known
-        const written = body.path ?? grantSource(known, metadata).path
+        const { exact, except: _, within: __, ...before } = known
+        const covered = coverageOf(known)
         const isExact = body.is_exact ?? (body.path === undefined ? exact : before.effect !== 'deny')
+        const wanted = { path: body.path ?? covered.path, exact: isExact, except: body.except ?? covered.except }
         const asBefore = body.role === undefined && body.actions === undefined
         const record: GrantRecord = {
           ...(asBefore
             ? before
             : { id: before.id, subject: before.subject, ...actionsOrRole(body, before.effect, metadata) }),
           repository: body.repository ?? before.repository,
-          ...pathOf(written, isExact, before.effect),
+          ...pathsOf(wanted, before.effect),
         }
         refusePointless(record, metadata)
         if (query.unknown === 'refuse') refuseUnknown(record, metadata)
+        Object.assign(note, auditNote(record, metadata))
         await write(record.id, record, principal.name)
         return grantJson(record, metadata)
       },
@@ -204,9 +220,17 @@ function grantPage(
   return { items: items.map((grant) => grantJson(grant, metadata, groups)), next }
 }
 
-function mayCover({ path: covered, exact }: RuleSource, asked: string): boolean {
-  const folder = literalPrefix(namesOne(asked) ? `${asked}/` : asked)
-  return intersectPrefixes(literalPrefix(exact ? `${covered}/` : covered), folder) !== undefined
+/** What the audit trail says about a grant that was created or changed. */
+function auditNote(grant: GrantRecord, metadata: Metadata): Record<string, string> {
+  const { subject, effect: how, role: named, actions: listed, ...covered } = grantSource(grant, metadata)
+  return {
+    subject: `${subject.kind} ${subject.name}`,
+    repository: grant.repository,
+    effect: how,
+    actions: named ?? listed.join(' '),
+    ...(covered.path && { path: writtenPath(covered.path, covered.exact ?? false) }),
+    ...(covered.except && { except: covered.except.join(' ') }),
+  }
 }
 
 function existing(metadata: Metadata, id: string): GrantRecord {
@@ -227,13 +251,14 @@ function subjectOf({ user, group, token }: z.output<typeof draft>, metadata: Met
   return { kind, name }
 }
 
-function pathOf(
-  written: string,
-  exact: boolean | undefined,
-  how: 'allow' | 'deny' | undefined,
-): Pick<GrantRecord, 'path' | 'exact'> {
-  if (!exact || !namesOne(written)) return { path: written }
-  return { path: how === 'deny' ? written : `${written}/`, exact }
+/** Throws `invalid` for an exception that leaves out everything or nothing. */
+function pathsOf(wanted: GrantCoverage, how: 'allow' | 'deny' | undefined) {
+  const covered = { ...wanted, exact: wanted.exact && namesOne(wanted.path), except: [...new Set(wanted.except)] }
+  for (const written of covered.except) {
+    const fault = faultOfException(covered, written)
+    if (fault !== undefined) throw new RegistryError('invalid', fault)
+  }
+  return storedPaths(covered, how)
 }
 
 /** The group and the repository that a grant names, if they do not exist. */
@@ -325,7 +350,7 @@ function isWanted(
 
 function grantJson(grant: GrantRecord, metadata: Metadata, groups?: Set<string>): z.input<typeof grantShape> {
   const { id, subject, repository, role: named, effect: how } = grant
-  const { path: below, exact = false, actions: covered } = grantSource(grant, metadata)
+  const { path: below, exact = false, except: left = [], actions: covered } = grantSource(grant, metadata)
   return {
     id,
     user: subject.kind === 'user' ? subject.name : null,
@@ -334,6 +359,7 @@ function grantJson(grant: GrantRecord, metadata: Metadata, groups?: Set<string>)
     repository,
     path: below,
     is_exact: exact,
+    except: [...left],
     effect: how ?? 'allow',
     role: named ?? null,
     actions: [...covered],

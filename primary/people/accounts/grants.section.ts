@@ -18,7 +18,7 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
         .filter(({ subject }) => subject.kind !== 'token')
         .map((grant) => {
           const { id, subject, repository, role, effect = 'allow' } = grant
-          const { path, exact = false, actions } = grantSource(grant, metadata)
+          const { path, exact = false, except = [], actions } = grantSource(grant, metadata)
           const rights = role === undefined ? { actions: actions.toSorted() } : { role }
           return {
             id,
@@ -26,6 +26,7 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
             repository,
             effect,
             ...(path && { path, is_exact: exact }),
+            except,
             ...rights,
           }
         }),
@@ -33,7 +34,13 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
     update: 'grants.update',
     remove: 'grants.delete',
     omitted: ['token', 'pattern'],
-    normalize: (grant) => (Array.isArray(grant.actions) ? { ...grant, actions: grant.actions.toSorted() } : grant),
+    // An entry without `except` leaves the exceptions of an allow alone, and removes those of a deny. Neither gives anybody more rights.
+    normalize: (grant) => ({
+      ...grant,
+      ...(Array.isArray(grant.actions) && { actions: grant.actions.toSorted() }),
+      ...(grant.effect === 'deny' && { except: grant.except ?? [] }),
+    }),
+    exported: ({ except, ...grant }) => (Array.isArray(except) && except.length > 0 ? { ...grant, except } : grant),
     defaults: ({ effect }) => ({ is_exact: effect !== 'deny' }),
     mentions: ({ group, repository }) => [
       ['groups', group],

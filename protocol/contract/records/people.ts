@@ -138,6 +138,12 @@ export interface GrantRecord {
    */
   exact?: true
   /**
+   * Paths that this grant leaves out; another grant may cover them. An older replica ignores them, and so denies more than is meant. So that
+   * it does not allow more, a grant that allows keeps its path in `within`, and has a `path` that matches nothing (access/grant-paths.ts).
+   */
+  except?: string[]
+  within?: string
+  /**
    * The allowed actions. Empty if a role names them. Also empty in a deny, because an older replica that does not know `effect` would read
    * them as allowed.
    */

@@ -12,8 +12,9 @@
  *  6: 0.2.0: listings with versions whose entries are fetched on demand (`DocumentSource.needsEntry`)
  *  7: 0.2.0: download sites: moving paths, queries, and the blocks of other repositories (format/download-site.ts)
  *  8: 0.2.0: a rule that names a moving version covers its builds (`Grammar.baseOf`)
+ *  9: 0.2.0: grants with exceptions (access/grant-paths.ts)
  */
-export const CAPABILITY = 8
+export const CAPABILITY = 9
 
 export function capabilityOf(heartbeat: {
   capability?: number | undefined

@@ -1,7 +1,8 @@
 /**
  * What a deny on some files of a package means for the format's routes, which mostly ask the gate about the package as a whole. Such a file
  * is not sent, stored or removed by any route, or by REST together with another file. A local version whose files are all denied is left
- * out of the package's lists, and cannot be amended or retagged. `denied` is always the result of `Gate.deniedPaths`.
+ * out of the package's lists, and cannot be amended or retagged. The exception of an allow counts as a deny here, unless another allow
+ * covers it. `denied` is always the result of `Gate.deniedPaths`.
  */
 
 import type { Step } from '../../contract/records/changes.js'
@@ -15,7 +16,7 @@ import { sha256 } from '../../runtime/sha256.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
 import type { Gate } from './gate.js'
-import { beginsWith, splitsPrefix } from './path.js'
+import { anyHasPath, coverage, type PathSet } from './path-set.js'
 import { requireAccess } from './refusal.js'
 
 /** The folder with all files of a package, with a slash at its end; '' if they can be anywhere. */
@@ -25,12 +26,12 @@ export function folderOfPackage(grammar: Grammar | undefined, name: string): str
 }
 
 /** Whether a deny covers the path or, for a folder, possibly something in it. */
-export function touches(denied: readonly string[], path: string): boolean {
-  return denied.some((pattern) => beginsWith(path, pattern) || (isFolder(path) && splitsPrefix(pattern, path)))
+export function touches(denied: readonly PathSet[], path: string): boolean {
+  return isFolder(path) ? coverage(denied, path) !== false : anyHasPath(denied, path)
 }
 
 /** Refuses the versions whose files are all denied. The gate itself refuses a package that is denied as a whole. */
-export function deniedVersions(denied: readonly string[], grammar: Grammar | undefined): ReasonSource {
+export function deniedVersions(denied: readonly PathSet[], grammar: Grammar | undefined): ReasonSource {
   const judge: VersionJudge = (version) =>
     version.files.length > 0 && version.files.every(({ path }) => touches(denied, path))
       ? { rule: 'access', reason: `A grant denies read on the files of ${labelOf(version)}` }
@@ -39,7 +40,7 @@ export function deniedVersions(denied: readonly string[], grammar: Grammar | und
     digest: sha256(JSON.stringify(denied)),
     about: (name) => {
       const folder = folderOfPackage(grammar, name)
-      return denied.some((pattern) => splitsPrefix(pattern, folder)) ? judge : undefined
+      return denied.some((paths) => coverage([paths], folder) === undefined) ? judge : undefined
     },
   }
 }
@@ -62,7 +63,8 @@ export function guardedTarget(
   ruled: RepositoryRecord = target.record,
 ): PublishTarget {
   const { record } = target
-  const deniedFor = (action: Action) => gate.deniedPaths(principal, action, ruled)
+  const deniedFor = (action: Action) =>
+    ruled === record ? gate.deniedPaths(principal, action, ruled) : gate.forbiddenPaths(principal, action, ruled)
   if (deniedFor('write').length === 0 && deniedFor('delete').length === 0) return target
   return target.checking(async (steps) => {
     const action = actionOf(steps) ?? asked

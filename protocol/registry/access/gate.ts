@@ -21,6 +21,7 @@ import { type IndexAt, indexPathsOf } from './index-paths.js'
 import { renewalAdvice, UNKNOWN_TOKEN_ADVICE } from './machine-advice.js'
 import { KnownPasswords, type PasswordVerifier } from './passwords.js'
 import { type PathRights, pathRightsOf } from './path-rights.js'
+import type { PathSet } from './path-set.js'
 import { ACTIONS, actionsOf } from './roles.js'
 import {
   type AccessRule,
@@ -162,11 +163,21 @@ export class Gate implements Access {
     return extent === 'folder' ? this.#withMembers(decision, principal, action, repository) : decision
   }
 
-  /** The patterns of the paths on which the action is denied to the principal. Empty if the decision is the same for every path. */
-  deniedPaths(principal: Principal, action: Action, repository: RepositoryRecord): readonly string[] {
+  /**
+   * The paths on which the action is refused although it may be allowed on their folder: those of denies, and the exceptions of allows that
+   * no other allow covers. Empty if the decision is the same for every path.
+   */
+  deniedPaths(principal: Principal, action: Action, repository: RepositoryRecord): readonly PathSet[] {
     this.#follow()
     const rule = this.#rule(principal, action, repository)
-    return rule.decision ? NO_PATHS : rule.denies.map(({ path }) => path)
+    return rule.decision ? NO_PATHS : rule.withheld
+  }
+
+  /** Like `deniedPaths`, but only those of denies. Unlike an exception, a deny also counts where another repository's grant allows. */
+  forbiddenPaths(principal: Principal, action: Action, repository: RepositoryRecord): readonly PathSet[] {
+    this.#follow()
+    const rule = this.#rule(principal, action, repository)
+    return rule.decision ? NO_PATHS : rule.forbidden
   }
 
   /** What the principal may read of a repository. undefined: the decision is the same for every path. */
@@ -179,7 +190,7 @@ export class Gate implements Access {
   /** Whether a grant forbids the action on every path, as opposed to none allowing it. */
   isDeniedEverywhere(principal: Principal, action: Action, repository: RepositoryRecord): boolean {
     return sourcesOf(principal, repository, this.#context).some(
-      (source) => source.effect === 'deny' && source.path === '' && coversAction(source, action),
+      (source) => source.effect === 'deny' && source.path === '' && !source.except && coversAction(source, action),
     )
   }
 
@@ -255,7 +266,9 @@ export class Gate implements Access {
     if (principal.user === undefined) return false
     if (this.mayAdminister(principal)) return true
     this.#follow()
-    return applyRule(this.#rule(principal, 'audit', EVERYWHERE), '').allowed
+    const rule = this.#rule(principal, 'audit', EVERYWHERE)
+    const hasExceptions = !rule.decision && rule.withheld.length > rule.forbidden.length
+    return !hasExceptions && applyRule(rule, '').allowed
   }
 
   /**
@@ -409,7 +422,7 @@ export class Gate implements Access {
 }
 
 const LOOKS: readonly Action[] = ['read', 'audit']
-const NO_PATHS: readonly string[] = []
+const NO_PATHS: readonly PathSet[] = []
 
 /** Uses the absolute difference, so that a clock that jumped back does not stop recording for long. */
 function isDue({ notedMs }: KnownCredentials, nowMs: number): boolean {

@@ -25,6 +25,11 @@ export function writtenPath(path: string, isExact: boolean): string {
   return isExact || /^$|[/*]$/.test(path) ? path : `${path}*`
 }
 
+/** The pattern of a path as people write it. */
+export function patternOf(written: string): string {
+  return namesOne(written) ? exactly(written) : written.slice(0, written.endsWith('*') ? -1 : undefined)
+}
+
 /** The pattern with those that cover the same packages: in the canonical spelling of the name at its beginning, or in other layouts. */
 export function spellingsOf(pattern: string, grammar: Grammar | undefined): string[] {
   if (grammar?.hasLowercasePaths) return [pattern.toLowerCase()]
@@ -42,14 +47,14 @@ export function beginsWith(path: string, pattern: string): boolean {
 }
 
 /** Whether a pattern matches every path that begins with `prefix`. */
-function coversPrefix(pattern: string, prefix: string): boolean {
+export function coversPrefix(pattern: string, prefix: string): boolean {
   return beginsWith(prefix, pattern.replace(END, '/'))
 }
 
 /** Whether a pattern may match some paths that begin with `prefix`, but does not match all of them. */
 export function splitsPrefix(pattern: string, prefix: string): boolean {
   const shared = literalPrefix(pattern.replace(END, '/'))
-  return !coversPrefix(pattern, prefix) && intersectPrefixes(shared, prefix) !== undefined
+  return !coversPrefix(pattern, prefix) && intersectPrefixes(shared, bare(prefix)) !== undefined
 }
 
 /** The literal prefix that all paths covered by a pattern share. */

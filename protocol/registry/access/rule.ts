@@ -9,6 +9,8 @@
  *     4. What the principal may do as an administrator, or through a grant or a role, is allowed.
  *     5. Everything else is denied.
  *
+ * The exceptions of a grant narrow only that grant: an excepted path is decided as if the grant did not exist.
+ *
  * A request without a path concerns the repository as a whole: a deny for some paths denies it, and an allow for some paths does not allow
  * it. Nobody writes or deletes in a snapshot, and its other rights are those of its source.
  */
@@ -29,21 +31,19 @@ import { intersectPrefixes, withoutNestedPrefixes } from '../../runtime/prefixes
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { readOnlySentence } from '../../stores/snapshots/snapshot.js'
 import type { Decision } from './access.js'
+import { coverageOf, type GrantCoverage } from './grant-paths.js'
 import { scopeAdvice } from './machine-advice.js'
-import { beginsWith, exactly, literalPrefix, spellingsOf, splitsPrefix } from './path.js'
+import { beginsWith, exactly, literalPrefix, patternOf, spellingsOf } from './path.js'
+import { coverage, hasPath, inOrder, narrowedTo, type PathSet, pathSet, remainderOf } from './path-set.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 
 /** The properties of a repository that a decision needs. */
 export type RuledRepository = Pick<RepositoryRecord, 'key' | 'public' | 'project' | 'snapshot'> & { format?: string }
 
-export interface RuleSource {
+export interface RuleSource extends GrantCoverage {
   effect: 'allow' | 'deny'
   actions: readonly Action[]
-  /** '' means every path. */
-  path: string
-  /** The path names one file, folder or package. Otherwise all paths that begin with it are meant. */
-  exact?: boolean
   subject: Subject
   role?: string | undefined
   by: 'grant' | 'project' | 'public' | 'administrator'
@@ -52,15 +52,24 @@ export interface RuleSource {
 }
 
 interface PathDecision {
-  path: string
+  paths: PathSet
   decision: Decision
 }
 
 /** The first form applies when the decision is the same for every path. */
 export type AccessRule = { decision: Decision } | PathRule
 
-interface PathRule {
+interface PathRule extends RuleParts {
   decision: undefined
+  /** What `open` covers, and what `allows` covers within the scopes. */
+  granted: PathSet[]
+  /** What `denies` covers. */
+  forbidden: PathSet[]
+  /** `forbidden`, and the exceptions of allows that no other allow covers. */
+  withheld: PathSet[]
+}
+
+interface RuleParts {
   denies: PathDecision[]
   /** Rules that apply to everybody. */
   open: PathDecision[]
@@ -104,45 +113,72 @@ export function ruleFor(
   if (isNode(principal)) return { decision: forNode(principal, action, repository, context.metadata) }
   const administers = new LazyDecision(true, () => `${name} is an administrator.`)
   if (user?.admin && !token) return { decision: administers }
-  const rule: PathRule = {
-    decision: undefined,
+  const parts: RuleParts = {
     denies: [],
     open: [],
     scopes: pathsInScope(principal, action, repository),
-    allows: user?.admin ? [{ path: '', decision: administers }] : [],
+    allows: user?.admin ? [{ paths: pathSet(''), decision: administers }] : [],
     outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.${scopeAdvice(token, action, key)}`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
   }
   const grammar = context.grammars?.get(repository.format ?? '')
   for (const source of sourcesOf(principal, repository, context)) {
     if (!coversAction(source, action)) continue
-    const path = source.exact ? exactly(source.path) : source.path
-    const part = { path, decision: decisionBy(source, action, key) }
-    if (source.effect === 'deny') rule.denies.push(...spellingsOf(path, grammar).map((one) => ({ ...part, path: one })))
-    else if (isEverybody(source.subject)) rule.open.push(part)
-    else rule.allows.push(part)
+    const decision = decisionBy(source, action, key)
+    const list = source.effect === 'deny' ? parts.denies : isEverybody(source.subject) ? parts.open : parts.allows
+    for (const paths of pathsOf(source, grammar)) list.push({ paths, decision })
   }
-  return isSettled(rule) ? { decision: applyRule(rule, undefined) } : rule
+  return condensed(parts)
+}
+
+/** What takes rights away holds in every spelling, and what gives them only in the stored one. */
+function pathsOf({ effect, path, exact, except = [] }: RuleSource, grammar: Grammar | undefined): PathSet[] {
+  const spelled = (pattern: string, takesAway: boolean) => (takesAway ? spellingsOf(pattern, grammar) : [pattern])
+  const exceptions = except.flatMap((one) => spelled(patternOf(one), effect === 'allow')).map((one) => pathSet(one))
+  return spelled(exact ? exactly(path) : path, effect === 'deny').map((pattern) => pathSet(pattern, exceptions))
+}
+
+/** A single decision, if it is the same for every path. */
+function condensed(parts: RuleParts): AccessRule {
+  const { denies, open, scopes, allows, outOfScope, closed } = parts
+  const [deny] = denies
+  const effective = scopes.length > 0 ? allows : []
+  if (deny && denies.some(({ paths }) => paths.pattern === '' && paths.except.length === 0))
+    return { decision: deny.decision }
+  const refusal = { decision: scopes.includes('') ? closed : outOfScope }
+  if (!deny && open.length === 0 && effective.length === 0) return refusal
+  const granted = [...open.map(({ paths }) => paths), ...effective.map(({ paths }) => narrowedTo(paths, scopes))]
+  const gaps = [...open, ...effective]
+    .flatMap(({ paths }) => paths.except)
+    .flatMap(({ pattern }) => remainderOf(pattern, granted) ?? [])
+  const whole = [...open, ...(scopes.includes('') ? allows : [])].find(({ paths }) => paths.pattern === '')
+  if (whole && !deny && gaps.length === 0) return { decision: whole.decision }
+  const forbidden = denies.map(({ paths }) => paths)
+  return { ...parts, decision: undefined, granted, forbidden, withheld: [...forbidden, ...gaps] }
 }
 
 export function applyRule(rule: AccessRule, path: string | undefined): Decision {
   if (rule.decision) return rule.decision
   const { denies, open, scopes, allows, outOfScope, closed } = rule
-  const denied = denies.find((part) => path === undefined || beginsWith(path, part.path))
-  if (denied) return denied.decision
-  const covers = (pattern: string) => (path === undefined ? pattern === '' : beginsWith(path, pattern))
-  const allowed = open.find((part) => covers(part.path))
-  if (allowed) return allowed.decision
-  if (!scopes.some(covers)) return outOfScope
-  return allows.find((part) => covers(part.path))?.decision ?? closed
+  if (path === undefined) return denies[0]?.decision ?? (scopes.includes('') ? closed : outOfScope)
+  const covers = ({ paths }: PathDecision) => hasPath(paths, path)
+  const first = denies.find(covers) ?? open.find(covers)
+  if (first) return first.decision
+  if (!scopes.some((scope) => beginsWith(path, scope))) return outOfScope
+  return allows.find(covers)?.decision ?? closed
 }
 
 /** Whether the action is allowed on all paths that begin with `prefix`, or on none; undefined: that depends on the path. */
 export function isAllowedBelow(rule: AccessRule, prefix: string): boolean | undefined {
   if (rule.decision) return rule.decision.allowed
-  const { denies, open, scopes, allows } = rule
-  const patterns = [...[...denies, ...open, ...allows].map(({ path }) => path), ...scopes]
-  return patterns.some((pattern) => splitsPrefix(pattern, prefix)) ? undefined : applyRule(rule, prefix).allowed
+  const isForbidden = coverage(rule.forbidden, prefix)
+  const isGranted = !isForbidden && coverage(rule.granted, prefix)
+  return isGranted && isForbidden === undefined ? undefined : isGranted
+}
+
+/** Equal for rules that decide alike by the same sets of paths. */
+export function outlineOf(rule: AccessRule): boolean | PathSet[][] {
+  return rule.decision ? rule.decision.allowed : [inOrder(rule.forbidden), inOrder(rule.granted)]
 }
 
 /** Whether the action is allowed on at least one path. */
@@ -164,10 +200,10 @@ export function allowedPrefixes(rule: AccessRule): string[] {
   if (rule.decision) return rule.decision.allowed ? WHOLE : []
   const { open, scopes, allows } = rule
   const narrowed = allows.flatMap((part) =>
-    scopes.map((scope) => intersectPrefixes(literalPrefix(part.path), literalPrefix(scope))),
+    scopes.map((scope) => intersectPrefixes(literalPrefix(part.paths.pattern), literalPrefix(scope))),
   )
   return withoutNestedPrefixes([
-    ...open.map((part) => literalPrefix(part.path)),
+    ...open.map((part) => literalPrefix(part.paths.pattern)),
     ...narrowed.filter((prefix) => prefix !== undefined),
   ])
 }
@@ -267,14 +303,11 @@ export function isEverybody({ kind, name }: Subject): boolean {
   return kind === ANONYMOUS.kind && name === ANONYMOUS.name
 }
 
-export function grantSource(
-  { id, subject, path, exact, actions, denied = [], role, effect }: GrantRecord,
-  metadata: Pick<Metadata, 'access'>,
-): RuleSource {
+export function grantSource(grant: GrantRecord, metadata: Pick<Metadata, 'access'>): RuleSource {
+  const { id, subject, actions, denied = [], role, effect } = grant
   const listed = effect === 'deny' ? denied : actions
   const named = role === undefined ? listed : actionsOf(role, metadata)
-  const where = exact ? { path: path.replace(/\/$/, ''), exact } : { path }
-  return { effect: effect ?? 'allow', actions: named, ...where, subject, role, by: 'grant', id }
+  return { effect: effect ?? 'allow', actions: named, ...coverageOf(grant), subject, role, by: 'grant', id }
 }
 
 function byMembership(
@@ -299,14 +332,14 @@ export function coversAction({ effect, actions }: RuleSource, action: Action): b
 }
 
 /** Describes a source in one sentence. */
-export function sentenceOf({ effect, actions, subject, role, by, id, path, exact }: RuleSource): string {
+export function sentenceOf({ effect, actions, subject, role, by, id, path, exact, except }: RuleSource): string {
   const who = `${subject.kind} ${subject.name}`
   const where = path === '' ? '' : exact ? ` on ${path}` : ` where the path begins with ${path}`
   if (by === 'administrator') return `${who} is an administrator.`
   if (by === 'public') return 'Everybody may read it.'
   if (by === 'project') return `${who} is ${role} in project ${id}.`
   const what = role === undefined ? actions.join(', ') : `what a ${role} does`
-  return `Grant ${id} ${effect === 'deny' ? 'forbids' : 'lets'} ${who}: ${what}${where}.`
+  return `Grant ${id} ${effect === 'deny' ? 'forbids' : 'lets'} ${who}: ${what}${where}${except ? `, except ${except.join(', ')}` : ''}.`
 }
 
 function byPublic(repository: RuledRepository): RuleSource[] {
@@ -315,25 +348,13 @@ function byPublic(repository: RuledRepository): RuleSource[] {
 
 function decisionBy(source: RuleSource, action: Action, key: string): Decision {
   return new LazyDecision(source.effect === 'allow', () => {
-    const { effect, subject, role, by, id, path } = source
-    const what = path === '' ? key : `this path of ${key}`
+    const { effect, subject, role, by, id, path, except } = source
+    const what = path === '' && !except ? key : `this path of ${key}`
     if (by === 'public') return `Everybody may read ${key}.`
     if (by === 'project') return `As ${role} in project ${id}, ${subject.kind} ${subject.name} may ${action} ${what}.`
     const says = effect === 'deny' ? 'denies' : 'includes'
     return `A grant to ${subject.kind} ${subject.name} ${says} ${action} on ${what}.`
   })
-}
-
-/** Whether the decision is the same for every path. */
-function isSettled({ denies, open, scopes, allows }: PathRule): boolean {
-  if (denies.some(isWhole)) return true
-  if (denies.length > 0) return false
-  if (open.some(isWhole) || (scopes.includes('') && allows.some(isWhole))) return true
-  return open.length === 0 && (allows.length === 0 || scopes.length === 0)
-}
-
-function isWhole({ path }: PathDecision): boolean {
-  return path === ''
 }
 
 /** A node may hold the repositories that its record names. It never writes: clients that write through it send their own credentials. */

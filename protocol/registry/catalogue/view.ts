@@ -12,7 +12,7 @@ import type { VersionRefusal } from '../../format/reason.js'
 import { type MemberRestriction, membersOf, type Repository, type SingleRepository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Gate } from '../access/gate.js'
-import { ruleFor } from '../access/rule.js'
+import { outlineOf, ruleFor } from '../access/rule.js'
 import { type DescribedPackage, describePackage } from './entry.js'
 import type { LargePackages } from './large-packages.js'
 import { newestOf } from './newest.js'
@@ -83,12 +83,9 @@ export class CatalogueView {
   get rights(): string {
     const { record, virtual } = this.repository
     const { members = [], readableMembers } = virtual ?? {}
-    const rules = (['read', 'audit'] as const).map((action) => {
-      const rule = ruleFor(this.#principal, action, record, this.#gate.context)
-      if (rule.decision) return rule.decision.allowed
-      const paths = [rule.denies, rule.open, rule.allows].map((parts) => parts.map(({ path }) => path))
-      return [...paths, rule.scopes]
-    })
+    const rules = (['read', 'audit'] as const).map((action) =>
+      outlineOf(ruleFor(this.#principal, action, record, this.#gate.context)),
+    )
     return JSON.stringify([record.scope, members.map((member) => member.record.scope), readableMembers, rules])
   }
 

@@ -19,6 +19,7 @@ import { isSnapshot } from '../../stores/snapshots/snapshot.js'
 import { deniedVersions, folderOfPackage } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { ALL_PATHS, type PathRights, withDenies } from '../access/path-rights.js'
+import { inOrder, type PathSet } from '../access/path-set.js'
 import { staleDataError } from '../access/refusal.js'
 import type { KnownAdvisories } from '../advisories/known.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
@@ -136,10 +137,10 @@ export class RepositoryViews {
   }
 
   /**
-   * Throws `unavailable` without the format, since rules and rights could then not be applied. `denied`: patterns of paths; local versions
-   * that have no other files are left out.
+   * Throws `unavailable` without the format, since rules and rights could then not be applied. Local versions whose files are all
+   * in `denied` are left out.
    */
-  repository(record: RepositoryRecord, principal: Principal, denied: readonly string[] = []): Repository {
+  repository(record: RepositoryRecord, principal: Principal, denied: readonly PathSet[] = []): Repository {
     if (this.#options.lacksFormat?.(record)) throw formatMissingError(record)
     const local = denied.length > 0 ? [deniedVersions(denied, this.#options.grammar(record))] : []
     const all = this.members(record, local)
@@ -305,17 +306,18 @@ export class RepositoryViews {
     return paths.length === 0
   }
 
-  /** The patterns of the paths that are denied in a repository or in one of its members. */
-  #deniedIn(record: RepositoryRecord, principal: Principal): string[] {
-    const records = [record, ...this.members(record).map((member) => member.record)]
-    return [...new Set(records.flatMap((one) => this.#options.access.deniedPaths(principal, 'read', one)))].sort()
+  /** The paths that are denied in a repository, or that a deny covers in one of its members. */
+  #deniedIn(record: RepositoryRecord, principal: Principal): PathSet[] {
+    const { access } = this.#options
+    const inMembers = this.members(record).flatMap((one) => access.forbiddenPaths(principal, 'read', one.record))
+    return inOrder([...access.deniedPaths(principal, 'read', record), ...inMembers])
   }
 
   /**
    * undefined: the same holds for all paths of the member. A remote member gets the denies of all others, because a public package must not
    * take the place of a denied one.
    */
-  #rightsIn(member: RepositoryRecord, principal: Principal, denied: readonly string[]): PathRights | undefined {
+  #rightsIn(member: RepositoryRecord, principal: Principal, denied: readonly PathSet[]): PathRights | undefined {
     const own = this.#options.access.pathRights(principal, member)
     return member.type === 'remote' && denied.length > 0 ? withDenies(own ?? ALL_PATHS, denied) : own
   }

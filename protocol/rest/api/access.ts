@@ -151,6 +151,7 @@ function sourceJson(source: RuleSource): z.input<typeof sourceShape> {
     actions: [...named],
     path: below,
     is_exact: source.exact ?? false,
+    except: [...(source.except ?? [])],
     holder: source.by === 'administrator' ? 'administrator' : isEverybody(subject) ? 'everybody' : subject.kind,
     grant: (source.by === 'grant' && source.id) || null,
     project: (source.by === 'project' && source.id) || null,

@@ -9,6 +9,7 @@ export const sourceShape = z
     actions: z.array(actions),
     path: z.string().meta({ description: 'What paths begin with that it is about; empty is all' }),
     is_exact: z.boolean().default(false).meta({ description: 'The path names one file, folder or package' }),
+    except: z.array(z.string()).default([]).meta({ description: 'The paths that it leaves out' }),
     holder: z
       .enum(['administrator', 'everybody', 'user', 'group', 'token'])
       .optional()

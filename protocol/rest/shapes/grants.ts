@@ -24,6 +24,7 @@ export const grantShape = z
       description:
         'The path names one file, folder or package, and no other whose name begins alike. Otherwise the grant covers all paths that begin with it',
     }),
+    except: z.array(z.string()).default([]).meta({ description: 'The paths that the grant leaves out' }),
     effect,
     role: z.string().nullable(),
     actions: z.array(actions).meta({ description: 'The actions of the role, if the grant names one' }),

@@ -292,7 +292,7 @@ describe('a repository in a backup', () => {
     await repositories.create({ key: 'safe', format: 'npm', type: 'local' }, 'alice')
     await publish('safe', 'saw', '1', 'a secret saw')
     await publish('safe', 'axe', '1', 'an axe')
-    await grant('bob', 'safe', { ...deny, path: 'saw/' })
+    await grant('bob', 'safe', { ...deny, except: ['axe'] })
     const isShutOut = (key: string) => assert.deepEqual([readers(key)[0], readers(key, 'axe/1')[0]], [false, true], key)
     isShutOut('safe')
     await backUp()

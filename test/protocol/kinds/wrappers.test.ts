@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import { NO_RULES } from '../../../protocol/contract/records/repositories.js'
 import type { Repository, SingleRepository } from '../../../protocol/format/repository.js'
 import { ALL_PATHS, withDenies } from '../../../protocol/registry/access/path-rights.js'
+import { pathSet } from '../../../protocol/registry/access/path-set.js'
 import { answeringFor } from '../../../protocol/registry/catalogue/refused.js'
 import { OutdatedRepository } from '../../../protocol/registry/kinds/outdated.js'
 import { RestrictedRepository } from '../../../protocol/registry/kinds/screened/restricted.js'
@@ -41,7 +42,7 @@ const recordOf = (key: string) => fleet.ledger.state.repository(key) ?? assert.f
 
 function restricted(member: SingleRepository): SingleRepository {
   const layout = { folderOf: (name: string) => `${name}/`, mentioned: undefined }
-  return new RestrictedRepository(member, withDenies(ALL_PATHS, ['secret/']), layout)
+  return new RestrictedRepository(member, withDenies(ALL_PATHS, [pathSet('secret/')]), layout)
 }
 
 function outdated(member: SingleRepository): SingleRepository {

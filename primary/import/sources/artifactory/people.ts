@@ -178,9 +178,6 @@ function toVirtual(
           losses.add(
             `The index of ${repository} takes the right to read all of each member, which ${origin} does not allow.`,
           )
-      return reading.map(({ holder, origin, except }): SourceRight => {
-        const narrowed = holder.kind === 'everybody' && except?.length ? { kind: 'users' as const } : holder
-        return { holder: narrowed, repository, actions: ['read'], origin }
-      })
+      return reading.map(({ holder, origin }): SourceRight => ({ holder, repository, actions: ['read'], origin }))
     })
 }

@@ -1,9 +1,10 @@
 /** A copy of Verdaccio's folder: its configuration, its htpasswd file and its storage. What it has cached from uplinks is not copied. */
+import { overlaps } from '../../../../protocol/registry/access/grant-paths.js'
 import type { Source, SourceFolder, SourceRepository } from '../../source.js'
 import { Tree } from '../folder/tree.js'
 import { sentences } from '../product/api.js'
 import { type PackageRule, readConfiguration, type VerdaccioConfiguration } from './configuration.js'
-import { globOf, overlap, pathAround } from './patterns.js'
+import { globOf, pathAround } from './patterns.js'
 import { verdaccioPeople } from './people.js'
 import { DOCUMENT_BYTES, VerdaccioStorage } from './storage.js'
 
@@ -17,14 +18,13 @@ export async function verdaccioFolder({ path, signal }: SourceFolder): Promise<S
   const storage = new VerdaccioStorage(tree, configuration)
   const { htpasswd } = configuration
   return {
-    repositories: async () => repositoriesOf(configuration, (await storage.names()).mixed),
+    repositories: async () => repositoriesOf(configuration, await storage.mixedNames()),
     items: () => storage.items(),
     read: (_, { path, location = path }) => tree.read(location),
     people: async () =>
       verdaccioPeople(
         configuration,
         repositoriesOf(configuration, []),
-        (await storage.names()).all,
         htpasswd ? `${await tree.whole(htpasswd, DOCUMENT_BYTES)}` : '',
       ),
   }
@@ -87,7 +87,7 @@ function namesOf(rules: readonly PackageRule[], isChosen: (rule: PackageRule) =>
   const isShadowed = ({ pattern }: PackageRule, place: number) =>
     rules
       .slice(0, place)
-      .some((earlier) => !isChosen(earlier) && overlap(pathAround(earlier.pattern), pathAround(pattern)))
+      .some((earlier) => !isChosen(earlier) && overlaps(pathAround(earlier.pattern), pathAround(pattern)))
   return rules
     .filter((rule, place) => isChosen(rule) && !isShadowed(rule, place))
     .map(({ pattern }) => globOf(pattern))

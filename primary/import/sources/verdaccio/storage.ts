@@ -6,13 +6,14 @@
 import { z } from 'zod'
 import { npmItems, packument } from '../../../../formats/npm/imported-index.js'
 import type { TreeFolder } from '../../../../protocol/format/imported-folder.js'
+import { overlaps } from '../../../../protocol/registry/access/grant-paths.js'
 import { RegistryError } from '../../../../protocol/runtime/errors.js'
 import { jsonIn } from '../../../../protocol/runtime/reading/json-in.js'
 import type { SourceItem } from '../../source.js'
 import type { Tree } from '../folder/tree.js'
 import { maybe } from '../product/api.js'
 import type { VerdaccioConfiguration } from './configuration.js'
-import { overlap, pathAround, pathOf } from './patterns.js'
+import { pathAround, pathOf } from './patterns.js'
 
 export const DOCUMENT_BYTES = 256 * 1024 * 1024
 /** The folders in which Verdaccio looks for a package. */
@@ -37,14 +38,11 @@ export class VerdaccioStorage {
     this.#configuration = configuration
   }
 
-  /** The names of its own packages, and of those among them that have versions of an uplink, too. */
-  async names(): Promise<Record<'all' | 'mixed', string[]>> {
-    const [all, mixed]: [string[], string[]] = [[], []]
-    for await (const { name, isMixed } of this.#packages()) {
-      all.push(name)
-      if (isMixed) mixed.push(name)
-    }
-    return { all, mixed: mixed.sort() }
+  /** The names of its own packages that have versions of an uplink, too. */
+  async mixedNames(): Promise<string[]> {
+    const mixed: string[] = []
+    for await (const { name, isMixed } of this.#packages()) if (isMixed) mixed.push(name)
+    return mixed.sort()
   }
 
   async *items(): AsyncIterable<SourceItem> {
@@ -123,7 +121,7 @@ export class VerdaccioStorage {
   #hasUplink(name: string): boolean {
     const { rules, uplinks, missing } = this.#configuration
     for (const { pattern, proxy } of rules) {
-      if (!overlap(pathAround(pattern), { path: name, exact: true })) continue
+      if (!overlaps(pathAround(pattern), { path: name, exact: true })) continue
       if (proxy.some((uplink) => uplinks[uplink])) return true
       // The first rule that matches decides, and only a pattern that Cairn can express is known to match.
       if (pathOf(pattern)) return false

@@ -20,8 +20,8 @@ import type { Bytes } from '../../../runtime/bytes.js'
 import { prefixesToSearch } from '../../../runtime/prefixes.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
-import { beginsWith } from '../../access/path.js'
 import { allowsFolder, type PathRights } from '../../access/path-rights.js'
+import { anyHasPath } from '../../access/path-set.js'
 import { keepFormerMembers } from '../former-members.js'
 import { UNKNOWN } from '../recorded.js'
 import { fill } from './fill.js'
@@ -78,7 +78,7 @@ export class RestrictedRepository implements SingleRepository, MemberRestriction
       name !== undefined &&
       name !== path &&
       !isIndexSet(name) &&
-      this.#rights.denied.some((pattern) => beginsWith(this.#layout.folderOf(name), pattern))
+      anyHasPath(this.#rights.denied, this.#layout.folderOf(name))
     return ![this.upstream?.packageOf(path), ...(this.#layout.mentioned?.(path) ?? [])].some(isDenied)
   }
 

@@ -55,7 +55,7 @@ function listedIn({ query }: ForeignCall): string {
 /** The endpoint checks the member that holds the file. A virtual repository need not allow the change, but it can deny it. */
 function refuseDenied({ parts: { gate }, principal }: ForeignCall, addressed: RepositoryRecord, path: string): void {
   if (addressed.type !== 'virtual') return
-  const denied = gate.deniedPaths(principal, 'write', addressed)
+  const denied = gate.forbiddenPaths(principal, 'write', addressed)
   if (touches(denied, path) || gate.isDeniedEverywhere(principal, 'write', addressed))
     requireAccess(gate, principal, 'write', addressed, path)
 }

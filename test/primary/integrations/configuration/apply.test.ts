@@ -59,6 +59,29 @@ describe('cairn apply', () => {
     assert.deepEqual([members, publish_to], [['m2'], 'm2'])
   })
 
+  it('a file changes the exceptions of a grant, and one that knows none never opens a path', async () => {
+    const text = (more = '') => `users: [{username: partly}]
+grants:
+  - {user: partly, repository: "*", role: reader${more}}
+  - {user: partly, repository: "*", role: reader, effect: deny, path: a/}`
+    const grants = async () => {
+      const items: { id: string; effect: string; except: string[] }[] = Object(
+        (await site.get('/grants?user=partly')).items,
+      )
+      return items.toSorted((a, b) => a.effect.localeCompare(b.effect))
+    }
+    const exceptions = async () => (await grants()).map(({ except }) => except)
+    await site.apply('partly.yaml', text())
+    for (const { id } of await grants()) await site.api('PATCH', `/api/v1/grants/${id}`, { except: ['a/b'] })
+    await site.apply('partly.yaml', text())
+    assert.deepEqual(await exceptions(), [['a/b'], []])
+    await site.apply('partly.yaml', text(', except: [c, d*]'))
+    assert.deepEqual(await exceptions(), [['c', 'd*'], []])
+    await site.apply('partly.yaml', text())
+    assert.deepEqual(await exceptions(), [[], []])
+    assert.match(await site.apply('partly.yaml', text()), /No changes/)
+  })
+
   it('a changed grant or rule replaces the earlier one without pruning', async () => {
     const text = (rights: string, rule: string) => `users: [{username: narrow}]
 grants: [{user: narrow, repository: "*", ${rights}}]

@@ -63,6 +63,7 @@ trust_rules: [{key: ci, issuer: "${url}", claims: {repository: acme/web}, accoun
 grants:
   - {group: team, repository: "npm-*", role: cleaner}
   - {group: team, repository: "npm-*", actions: [write, read]}
+  - {user: ann, repository: images, except: [secret, "tmp-*"], role: developer}
   - {user: ann, repository: images, path: private, effect: deny, actions: [read]}
   - {group: later, repository: images, path: public, role: reader, unknown: accept}
 repositories:
