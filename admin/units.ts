@@ -3,6 +3,7 @@ const JOINT = '\u00a0'
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
 export function bytes(count: number): string {
+  if (count < 0) return `−${bytes(-count)}`
   let value = count
   let unit = 0
   while (value >= 1024 && unit < UNITS.length - 1) {
@@ -19,6 +20,15 @@ export function duration(ms: number): string {
   if (seconds < 3600) return `${Math.floor(seconds / 60)}${JOINT}min`
   if (seconds < 2 * 86_400) return `${Math.floor(seconds / 3600)}${JOINT}h`
   return `${Math.floor(seconds / 86_400)}${JOINT}days`
+}
+
+/** For example '4 h 28 min'; the two largest units are shown. */
+export function lengthOfTime(ms: number): string {
+  const unitMs = ms < 3_600_000 ? 0 : ms < 2 * 86_400_000 ? 3_600_000 : 86_400_000
+  const restMs = unitMs && ms % unitMs
+  return restMs < Math.max(60_000, unitMs === 86_400_000 ? 3_600_000 : 0)
+    ? duration(ms)
+    : `${duration(ms)} ${duration(restMs)}`
 }
 
 /** For example '0.4 ms', '35 ms' or '1.2 s'. */

@@ -3,13 +3,13 @@
  * Colour never carries a meaning alone: neighbouring series differ in their texture, and every figure is also in a table.
  */
 import { type Content, type Html, html } from '../html.js'
-import { numbers, row, table } from '../table.js'
 import type { ChartUnit } from './scale.js'
 import { hundredths, type TimeSlots, timeAxis, timeName } from './time-axis.js'
 
 /** The colours of Okabe and Ito, which people with any kind of colour blindness can tell apart. */
 const COLOURS = ['green', 'blue', 'orange', 'purple', 'grey', 'yellow', 'red'] as const
-export type ChartColour = (typeof COLOURS)[number]
+/** `pale` is for a background. */
+export type ChartColour = (typeof COLOURS)[number] | 'pale'
 
 export interface ChartSeries {
   name: string
@@ -41,7 +41,7 @@ export function timeChart(chart: TimeChart): Html {
   if (measured.length === 0) return html`<p class="empty">Nothing was measured in this period.</p>`
   const heights = measured.map((slot) => {
     const values = series.map((one) => one.values[slot] ?? 0)
-    return kind === 'bars' ? values.reduce((sum, value) => sum + value, 0) : Math.max(...values)
+    return kind === 'bars' ? values.reduce((sum, value) => sum + Math.max(0, value), 0) : Math.max(...values)
   })
   const top = unit.top(Math.max(limit?.value ?? 0, ...heights))
   const level = (value: number, name: string) =>
@@ -114,12 +114,22 @@ function legend({ kind, series, limit, unit }: TimeChart): Content {
   if (series.length === 1 && !limit) return undefined
   const item = (look: string, name: string, summary: string | undefined) =>
     html`<li><span class="key ${look}"></span>${name}${summary !== undefined && html` <strong>${summary}</strong>`}</li>`
-  const items = series.map((one, place) => item(`${kind} ${lookOf(one, place)}`, one.name, one.summary))
+  const items = series.map((one, place) =>
+    item(`${kind === 'bars' ? 'bars' : 'stroke'} ${lookOf(one, place)}`, one.name, one.summary),
+  )
   return html`<ul class="legend">${items}${limit && item('limit', limit.name, unit.text(limit.value))}</ul>`
 }
 
+/** The table stays one on a phone, and has no more markup than it needs, since a page may have thousands of these cells. */
 function figures(chart: TimeChart, measured: readonly number[]): Html {
-  const rows = measured.toReversed().map((slot) => row(nameOf(slot, chart.slots), ...cellsOf(chart, slot)))
-  const columns = ['Time (UTC)', ...chart.series.map(({ name }) => numbers(name))]
-  return html`<details class="chart-figures"><summary>Figures</summary>${table(columns, rows, '')}</details>`
+  const heads = ['Time (UTC)', ...chart.series.map(({ name }) => name)].map(
+    (name) => html`<th scope="col">${name}</th>`,
+  )
+  const rows = measured
+    .toReversed()
+    .map(
+      (slot) =>
+        html`<tr><th>${nameOf(slot, chart.slots)}</th>${cellsOf(chart, slot).map((cell) => html`<td>${cell}</td>`)}</tr>`,
+    )
+  return html`<details class="chart-figures"><summary>Figures</summary><div class="scroll" tabindex="0" role="region" aria-label="${chart.label}"><table><thead><tr>${heads}</tr></thead><tbody>${rows}</tbody></table></div></details>`
 }

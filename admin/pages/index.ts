@@ -7,6 +7,7 @@ import { leasePages } from './nodes/leases.js'
 import { lockFilePages } from './nodes/lock-files.js'
 import { meshPages } from './nodes/mesh.js'
 import { nodePages } from './nodes/nodes.js'
+import { sitePages } from './nodes/sites.js'
 import { auditPages } from './operations/audit.js'
 import { backupPages } from './operations/backups.js'
 import { doctorPages } from './operations/doctor.js'
@@ -132,7 +133,7 @@ export const areas: readonly Area[] = [
       ...pluginPages,
     ],
   },
-  { title: 'Nodes', pages: [...nodePages, ...joinPages, ...meshPages, ...lockFilePages, ...leasePages] },
+  { title: 'Nodes', pages: [...sitePages, ...nodePages, ...joinPages, ...meshPages, ...lockFilePages, ...leasePages] },
   { title: 'People and access', pages: [...grantPages, ...userPages, ...groupPages, ...rolePages] },
   {
     title: 'Operations',

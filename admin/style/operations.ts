@@ -1,11 +1,5 @@
-/** Styles of the pages for operators: charts and alarms. */
+/** Styles of the pages for operators: alarms, findings and the disk. */
 export const OPERATIONS = `
-:root { --s1: #2f7d68; --s2: #4a86c5; --s3: #b07d1a; --s4: #a8517c; }
-@media (prefers-color-scheme: dark) { :root { --s1: #5fb89f; --s2: #74aee6; --s3: #d6a845; --s4: #d784ab; } }
-.chart { display: block; width: 100%; height: 4rem; border-bottom: 1px solid var(--line); }
-.chart.share { height: .7rem; border: 0; border-radius: .35rem; background: var(--raised); }
-.s1 { fill: var(--s1); background: var(--s1); } .s2 { fill: var(--s2); background: var(--s2); }
-.s3 { fill: var(--s3); background: var(--s3); } .s4 { fill: var(--s4); background: var(--s4); }
 .alarms { padding: .8rem 1rem; border-radius: var(--radius); background: var(--wait-ground); }
 .alarms h2 { font-size: 1rem; margin: 0 0 .3rem; }
 .alarms ul { margin: 0; padding-left: 1.1rem; }

@@ -5,6 +5,7 @@ import { usageError } from '../exit-code.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, fieldTable, print, size, type Terminal } from '../terminal.js'
 import { readJsonFile } from './input-file.js'
+import { historyCommands } from './node-history.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { addCommands, rest } from './rest.js'
 import { addRunNode } from './run.js'
@@ -37,6 +38,7 @@ export function nodeCommand(terminal: Terminal): Command {
       summary: 'show a node',
       says: fieldTable,
     }),
+    ...historyCommands(),
     rest('update <id>', 'PATCH /edge-nodes/{id}', {
       summary: 'change what a node may hold, and what it fetches ahead',
       options: {

@@ -8,7 +8,7 @@
  *     })
  *
  * The route decides the types of the reply and of the columns (../routes.ts). The first arguments fill the braces of the path, in their order.
- * The other arguments and the options become fields of the body, or of the query of a list. Without `says`, the command prints its first
+ * The other arguments and the options become fields of the body, or of the query of a GET. Without `says`, the command prints its first
  * argument after Created, Changed, Set or Removed. A command that needs more than one request is a function, and stands in the same list.
  */
 import { Command, Option } from 'commander'
@@ -127,7 +127,8 @@ async function run(
     return print(terminal, flags, found, () => tableOf(columns, found))
   }
   const hasBody = unnamed.length > 0 || entry.fields !== undefined || options.some(({ field }) => field !== null)
-  const reply = await client.call(route, { ...Object.fromEntries(parameters), ...(hasBody && { body: fields }) })
+  const sent = methodOf(route) === 'GET' ? { query: fields } : { body: fields }
+  const reply = await client.call(route, { ...Object.fromEntries(parameters), ...(hasBody && sent) })
   const given = { ...named, ...flags }
   print(terminal, flags, json?.(given) ?? reply ?? { ...named, removed: true }, () =>
     says ? says(reply ?? {}, given) : `${DONE[methodOf(route)]} ${values[0]}`,

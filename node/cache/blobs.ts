@@ -17,6 +17,7 @@ import { verifyPiece } from '../../protocol/stores/blobs/piece.js'
 import type { Blobs, Upload, WriteOptions } from '../../protocol/stores/blobs/store.js'
 import { BufferedBytes, rangeWithin } from '../../protocol/stores/disk/disk-bytes.js'
 import { BandwidthLimits } from '../mesh/bandwidth-limits.js'
+import type { FarBytes } from '../mesh/far-bytes.js'
 import { blobUnavailable } from '../mesh/fetching/blob-unavailable.js'
 import { GuessedBlobs } from '../mesh/fetching/guessed-blobs.js'
 import { LimitedPrimary } from '../mesh/fetching/limited-primary.js'
@@ -113,6 +114,11 @@ export class NodeBlobs implements Blobs {
   /** Bytes of pieces received from peers since the start. */
   get received(): number {
     return this.#swarm.received
+  }
+
+  /** The part of `received` that came from other sites. */
+  get fromAfar(): FarBytes {
+    return this.#swarm.fromAfar
   }
 
   /** Number of blobs that are arriving. */

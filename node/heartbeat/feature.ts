@@ -19,6 +19,7 @@ import type { LogFollower } from '../news/follow.js'
 import type { RecordGaps } from '../outdated/gaps.js'
 import type { ReplicaParts } from '../replica/feature.js'
 import type { Prefetch } from '../sync/prefetch.js'
+import type { UnreportedHistory } from '../traffic/unreported-history.js'
 import { type HeartbeatReply, HeartbeatSender } from './heartbeat.js'
 import { Witnessing } from './witness.js'
 
@@ -32,6 +33,7 @@ interface HeartbeatNeeds extends NodeProcessParts, LinkParts, ReplicaParts, Mesh
   prefetch: Prefetch
   clientPackages: KeptClient
   served: TrafficTally
+  unreported: UnreportedHistory | undefined
 }
 
 export const heartbeatFeature = nodeFeature<HeartbeatNeeds>({
@@ -76,6 +78,7 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
     downloads: parts.downloads,
     refusals: parts.refusals,
     served: parts.served,
+    history: parts.unreported,
     uses: parts.uses,
     removal: parts.removal,
     status: () => ({ ...parts.status(), ...constant, cosignature: witnessing.cosignature }),

@@ -28,6 +28,7 @@ import { ifRefused } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { PrimaryLink } from '../link/link.js'
 import type { NodeRemoval } from '../membership/removal.js'
+import type { UnreportedHistory } from '../traffic/unreported-history.js'
 
 const replySchema = z.object({
   /** The primary's address, unless the node has sent its tag. Older primaries name none. */
@@ -99,6 +100,8 @@ export interface HeartbeatOptions {
   refusals: RefusalTally
   /** What clients received; a crash may lose the last few seconds. */
   served: TrafficTally
+  /** An ephemeral node has none. */
+  history?: Pick<UnreportedHistory, 'news' | 'heard'> | undefined
   uses: TokenUses
   removal: Pick<NodeRemoval, 'note'>
   /** Called with the stored reply at the start, and with every new one. */
@@ -191,10 +194,11 @@ export class HeartbeatSender {
   }
 
   async #sendWith(counts: readonly DownloadCount[]): Promise<HeartbeatReply> {
-    const { link, status, refusals, served, uses } = this.#options
+    const { link, status, refusals, served, history, uses } = this.#options
     const refused = refusals.take(MOST_REFUSALS)
     const tokenUses = uses.take()
     const sent = served.take()
+    const news = history?.news()
     const { peers = [], peersTag } = this.#last ?? {}
     try {
       const message = {
@@ -209,10 +213,12 @@ export class HeartbeatSender {
         refused,
         tokenUses,
         served: sent,
+        history: news,
       }
       const reply = shortReplySchema.parse(
         await link.json('POST', '/fleet/v1/heartbeat', message, deadline(DEADLINE_MS)),
       )
+      if (news) history?.heard(news)
       return { ...reply, peers: reply.peers ?? peers }
     } catch (error) {
       for (const one of refused) refusals.add(one)

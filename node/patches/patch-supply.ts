@@ -11,6 +11,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { KeptPatches } from '../../protocol/stores/deltas/kept-patches.js'
 import { limited, type PrimaryLink, refusal } from '../link/link.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
+import { FarBytes } from '../mesh/far-bytes.js'
 import { homes } from '../mesh/fetching/homes.js'
 import type { RebuiltTransfer } from '../mesh/fetching/rebuilder.js'
 import { PRIMARY } from '../mesh/fetching/request-plan.js'
@@ -20,7 +21,7 @@ import type { EntitlementCheck } from '../mesh/serving/blob-server.js'
 
 export interface PatchSupplyParts {
   link: Pick<PrimaryLink, 'request' | 'json' | 'reachable'>
-  mesh: Pick<Neighbours, 'request' | 'handle'>
+  mesh: Pick<Neighbours, 'request' | 'handle' | 'near'>
   limits: BandwidthLimits
   entitled: EntitlementCheck
   /** Only a hub keeps patches. */
@@ -34,10 +35,12 @@ const REFUSAL_BYTES = 65_536
 export class PatchSupply {
   /** The bytes of patches since the start. */
   readonly counts = { fromPrimary: 0, fromPeers: 0, toPeers: 0 }
+  readonly fromAfar: FarBytes
   readonly #parts: PatchSupplyParts
 
   constructor(parts: PatchSupplyParts) {
     this.#parts = parts
+    this.fromAfar = new FarBytes(parts.mesh)
     if (parts.kept)
       parts.mesh.handle('patch', (from, payload, signal) => this.#serve(from, decodePatchAsk(payload), signal))
   }
@@ -65,6 +68,7 @@ export class PatchSupply {
     const options = { signal, limit: 2 * stored.size, bulk: true, idleMs: Number.POSITIVE_INFINITY }
     for await (const chunk of mesh.request(hub, 'patch', Buffer.from(JSON.stringify(ask)), options)) {
       this.counts.fromPeers += chunk.length
+      this.fromAfar.add(hub, chunk.length)
       await limits.download(hub, chunk.length, signal)
       yield chunk
     }

@@ -18,6 +18,7 @@ import type { PrimaryLink } from '../link/link.js'
 import type { RoundTrip } from '../link/round-trip.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { BorrowedRows } from '../replica/borrowed-rows.js'
+import type { ClientRequests } from '../traffic/client-requests.js'
 import { type RestParts, restApi } from './api.js'
 import { nodeDoctor } from './doctor.js'
 import { nodeFileSearch } from './file-search.js'
@@ -39,6 +40,7 @@ export interface ClientPortParts
   guard: RestParts['outdated']
   borrowed: BorrowedRows
   served: TrafficTally
+  requests: ClientRequests
   metrics: Metrics
   tracing: Tracing | undefined
   log: Logger
@@ -99,6 +101,7 @@ export async function openClientPort(settings: NodeSettings, parts: ClientPortPa
   const observe = (line: AccessLogEntry) => {
     port.log(line)
     served.observe(line)
+    parts.requests.observe(line)
   }
   const listening = await (tracing?.serve(serve, 'clients') ?? serve)(
     { ...port, log: observe },

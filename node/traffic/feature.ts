@@ -1,17 +1,16 @@
-/** What a node counts for the primary's statistics: the downloads of each file, and the bytes that come and go. Both survive a restart. */
+/** What a node counts for the primary's statistics: the downloads of each file, the bytes that come and go, and how long clients wait. All survive a restart. */
 
 import { observeDownloads } from '../../protocol/process/observe/part-metrics.js'
 import { DownloadTally } from '../../protocol/process/observe/tally.js'
 import { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import { RefusalTally } from '../../protocol/registry/rules/refusal-tally.js'
-import type { NodeBlobs } from '../cache/blobs.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import { type NodeProcessParts, nodeFeature } from '../feature.js'
-import type { LinkParts } from '../link/feature.js'
-import type { PrimaryOrigin } from '../origin/feature.js'
-import type { NodePatches } from '../patches/feature.js'
+import { ClientRequests } from './client-requests.js'
+import { type ByteCounters, countsOf, fromAfar, trafficOf } from './counters.js'
 import { KeptDownloads } from './kept-downloads.js'
 import { TrafficHistory } from './traffic-history.js'
+import { SAMPLE_MS, UnreportedHistory } from './unreported-history.js'
 
 const KEEP_DOWNLOADS_MS = 5_000
 const KEEP_TRAFFIC_MS = 15_000
@@ -28,15 +27,20 @@ export const downloadCountsFeature = nodeFeature({
   },
 })
 
-interface TrafficNeeds extends NodeProcessParts, LinkParts {
-  blobs: NodeBlobs
-  patches: NodePatches
-  origin: PrimaryOrigin
+type TrafficNeeds = NodeProcessParts & ByteCounters
+
+interface TrafficParts {
+  served: TrafficTally
+  requests: ClientRequests
+  history: TrafficHistory
+  /** An ephemeral node leaves no record at the primary, so it has none. */
+  unreported: UnreportedHistory | undefined
 }
 
 export const trafficFeature = nodeFeature({
   open: openTraffic,
-  observe: ({ blobs, origin, served }, metrics) => {
+  observe: (parts, metrics) => {
+    const { blobs, origin, served, requests } = parts
     const { counts } = origin.site
     metrics.gauge(
       'cairn_peer_received_bytes_total',
@@ -49,34 +53,44 @@ export const trafficFeature = nodeFeature({
       () => blobs.served + counts.toPeers,
     )
     observeDownloads(metrics, served)
+    metrics.counter('cairn_client_requests_total', 'Requests of package clients.', () => requests.requests)
+    metrics.counter('cairn_client_wait_seconds_total', 'Time that their reads took, by where the file came from.', () =>
+      requests.waited.map(({ source, ms }) => ({ labels: { source }, value: ms / 1000 })),
+    )
+    metrics.counter('cairn_line_received_bytes_total', 'Bytes of files that came from outside the site.', () => {
+      const { fromPrimary, fromUpstreams } = trafficOf(parts)
+      return fromPrimary + fromUpstreams + fromAfar(parts)
+    })
   },
-  status: ({ primaryBytes, blobs, served, history }) => ({
-    traffic: {
-      fromPrimary: primaryBytes.received,
-      fromPeers: blobs.received,
-      toPeers: blobs.served,
-      toClients: served.bytes,
-    },
-    recentTraffic: history.recent(),
-  }),
+  status: (parts) => {
+    const { fromPrimary, fromUpstreams, fromPeers, toPeers, toClients } = trafficOf(parts)
+    return {
+      traffic: { fromPrimary: fromPrimary + fromUpstreams, fromPeers, toPeers, toClients },
+      recentTraffic: parts.history.recent(),
+    }
+  },
 })
 
-async function openTraffic(parts: TrafficNeeds): Promise<{ served: TrafficTally; history: TrafficHistory }> {
-  const { settings, primaryBytes, guessedBytes, relayed, patches, blobs, origin, life } = parts
-  const served = new TrafficTally()
-  const counters = () => ({
-    toClients: served.bytes,
-    toPeers: blobs.served + patches.supply.counts.toPeers + origin.site.counts.toPeers,
-    fromPrimary:
-      primaryBytes.received + guessedBytes.received + relayed.fromPrimary + patches.supply.counts.fromPrimary,
-    fromUpstreams: relayed.fromUpstreams,
-    fromPeers: blobs.received + patches.supply.counts.fromPeers + origin.site.counts.fromPeers,
-    rebuilt: patches.patching.counts.rebuiltBytes,
-    patches: patches.patching.counts.patchBytes,
-  })
-  const history = new TrafficHistory({ dir: settings.data, disk: machineDisk, counters, nowMs: Date.now })
+async function openTraffic(needs: TrafficNeeds): Promise<TrafficParts> {
+  const { settings, self, blobs, patches, link, roundTrip, life } = needs
+  const parts = { ...needs, served: new TrafficTally(), requests: new ClientRequests() }
+  const { served, requests } = parts
+  const place = { dir: settings.data, disk: machineDisk, nowMs: Date.now }
+
+  const history = new TrafficHistory({ ...place, counters: () => trafficOf(parts) })
   await history.load()
   life.onClose(() => history.keep())
   life.regularly(() => history.keep(), KEEP_TRAFFIC_MS, 'the record of traffic was not kept')
-  return { served, history }
+  if (self.ephemeral) return { served, requests, history, unreported: undefined }
+
+  const unreported = new UnreportedHistory({
+    ...place,
+    counters: () => countsOf(parts),
+    takeSenders: () => [...blobs.fromAfar.take(), ...patches.supply.fromAfar.take()],
+    roundTripMs: () => (link.reachable ? roundTrip.ms : undefined),
+  })
+  await unreported.load()
+  life.onClose(() => unreported.close())
+  life.regularly(() => unreported.sample(), SAMPLE_MS, 'the history was not kept')
+  return { served, requests, history, unreported }
 }

@@ -10,6 +10,7 @@ import { feature, type ProcessParts } from '../feature.js'
 import { checkFleetAddress, checkNodes } from './checks.js'
 import { openClientPackages } from './client-packages.js'
 import { copiesEndpoint } from './copies.endpoints.js'
+import { historyEndpoints } from './history/history.endpoints.js'
 import { leaseEndpoints } from './leases.endpoints.js'
 import { lockSurveyEndpoints } from './lock-surveys.endpoints.js'
 import { meshEndpoints } from './mesh.endpoints.js'
@@ -18,6 +19,8 @@ import { nodeEndpoints } from './nodes.endpoints.js'
 import { type OpenFleetParts, openFleet } from './open.js'
 import { overviewEndpoint } from './overview.endpoints.js'
 import { orInTunnel } from './tunnels.js'
+
+const HISTORY = { is: 'lost', as: 'counts of downloads, who downloaded, and other statistics' } as const
 
 async function open(parts: ProcessParts & OpenFleetParts) {
   const { pool, state: metadata, signer, signing, keys } = parts.storage
@@ -37,6 +40,7 @@ export const fleetFeature = feature({
     clientPackageEndpoints,
     copiesEndpoint,
     meshEndpoints,
+    historyEndpoints,
     lockSurveyEndpoints,
     leaseEndpoints,
     proofEndpoints,
@@ -63,6 +67,9 @@ export const fleetFeature = feature({
       node_join: { is: 'carried', parcel: 'node', by: 'id' },
       node_policy: { is: 'carried', parcel: 'node', by: 'id' },
       node_status: { is: 'rebuilt' },
+      node_reporter: HISTORY,
+      node_counts: HISTORY,
+      node_outage: HISTORY,
     },
   },
 })

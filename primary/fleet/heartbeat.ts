@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { contradictionShape } from '../../protocol/contract/log/contradiction.js'
 import type { NodeRecord } from '../../protocol/contract/records/fleet.js'
+import { nodeHistorySchema } from '../../protocol/contract/wire/node-history.js'
 import { recentTrafficSchema } from '../../protocol/contract/wire/node-traffic.js'
 import { type SyncPolicy, syncShortageSchema } from '../../protocol/contract/wire/sync-policy.js'
 import { neighboursSchema } from '../../protocol/process/doctor/connections.js'
@@ -70,6 +71,8 @@ export const heartbeatSchema = z.object({
     .optional(),
   /** Older nodes send none. Wrong statistics are no reason to refuse a heartbeat. */
   recentTraffic: recentTrafficSchema.optional().catch(undefined),
+  /** Older nodes send none. A report that is refused is lost, but the heartbeat counts. */
+  history: nodeHistorySchema.optional().catch(undefined),
   /** Random id of this start of the node (clone-detector.ts). Older nodes send none. */
   start: z.string().max(64).optional(),
   /** The tag of the list of peers that the node has. Older nodes send none, and always get the list. */

@@ -4,7 +4,7 @@ import { endpoint } from '../../protocol/rest/api/endpoint.js'
 import { API } from '../../protocol/rest/api/reads.js'
 import { lonelyFileList, mapShape, type placeShape } from '../../protocol/rest/shapes/mesh.js'
 import { pageQuery } from '../../protocol/rest/shapes/page.js'
-import type { NodeView } from './node-views.js'
+import { isMember, type NodeView, placeOf } from './node-views.js'
 import type { Nodes } from './nodes.js'
 import type { onlyAt } from './whereabouts.js'
 
@@ -27,9 +27,7 @@ export function meshEndpoints(parts: { nodes: Pick<Nodes, 'list'>; onlyAt: FindL
       access: 'auditor',
       reply: mapShape,
       handle: async () => {
-        const members = (await nodes.list()).filter(({ state, replacedBy }) => {
-          return (state === 'online' || state === 'offline') && replacedBy === undefined
-        })
+        const members = (await nodes.list()).filter(isMember)
         return { places: placesOf(members), links: linksOf(members) }
       },
     }),
@@ -45,10 +43,6 @@ export function meshEndpoints(parts: { nodes: Pick<Nodes, 'list'>; onlyAt: FindL
       handle: async ({ params, query }) => onlyAt(params.place, query),
     }),
   ]
-}
-
-function placeOf({ name, id, heartbeat }: NodeView): string {
-  return heartbeat?.site ?? (name || id)
 }
 
 function placesOf(members: readonly NodeView[]): Place[] {

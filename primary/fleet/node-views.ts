@@ -52,7 +52,20 @@ export interface NodeViewSource {
   nowMs: number
 }
 
-const ONLINE_MS = 45_000
+/** A node counts as offline after a silence of this length. `everyMs`: the time between its heartbeats. */
+export function offlineAfterMs(everyMs: number): number {
+  return Math.max(45_000, 3 * everyMs)
+}
+
+/** Whether the node has joined to stay, and was neither removed nor replaced. */
+export function isMember({ state, replacedBy }: NodeView): boolean {
+  return (state === 'online' || state === 'offline') && replacedBy === undefined
+}
+
+/** A node without a site is a site of its own. */
+export function placeOf({ name, id, heartbeat }: NodeView): string {
+  return heartbeat?.site ?? (name || id)
+}
 
 /** A heartbeat as it is stored, with the position of the log at that time. */
 type StoredHeartbeat = Heartbeat & { log?: Position }
@@ -96,7 +109,7 @@ function viewOf(row: Row, { metadata, alarms, everyMs, nowMs }: NodeViewSource):
   const heartbeat = row.status === null ? undefined : (JSON.parse(row.status) as StoredHeartbeat)
   // A heartbeat that is dated in the future came while the clock was ahead, and says nothing about the present.
   const silentMs = row.at === null ? Number.POSITIVE_INFINITY : Math.abs(nowMs - row.at.getTime())
-  const online = silentMs < Math.max(ONLINE_MS, 3 * everyMs)
+  const online = silentMs < offlineAfterMs(everyMs)
   // A node that reports on time is compared with the log as it was at its last heartbeat, since it gets newer changes within moments.
   const head = (silentMs < 2 * everyMs && heartbeat?.log) || metadata.head
   const state = stateOf(row, record !== undefined, online)

@@ -11,7 +11,7 @@ import { whereaboutsShape } from '../../protocol/rest/shapes/mesh.js'
 import { joinTokenShape, nodeList, nodeShape, status } from '../../protocol/rest/shapes/nodes.js'
 import { pageFrom, pageQuery } from '../../protocol/rest/shapes/page.js'
 import { time } from '../../protocol/rest/shapes/records.js'
-import type { NodeView } from './node-views.js'
+import { type NodeView, placeOf } from './node-views.js'
 import type { Nodes } from './nodes.js'
 import type { Whereabouts } from './whereabouts.js'
 
@@ -98,13 +98,19 @@ export function nodeEndpoints(parts: { nodes: Nodes; whereabouts: () => Promise<
       access: 'auditor',
       query: pageQuery.extend({
         status: status.optional(),
-        name: z.string().max(63).optional().meta({ description: 'Part of the name, the site or the region' }),
+        name: z
+          .string()
+          .max(256)
+          .optional()
+          .meta({ description: 'Part of the name, the site, the region, an address or the version' }),
+        site: z.string().max(256).optional().meta({ description: 'A site, or the name of a node without a site' }),
       }),
       reply: nodeList,
       handle: async ({ query }) => {
         const order = ({ createdAt, id }: NodeView) => `${createdAt} ${id}`
         const all = (await nodes.list()).filter((node) => {
-          return (query.status === undefined || node.state === query.status) && isNamed(node, query.name)
+          const { status: state = node.state, site = placeOf(node) } = query
+          return state === node.state && site === placeOf(node) && isNamed(node, query.name)
         })
         const sorted = all.sort((a, b) => (order(a) < order(b) ? -1 : 1))
         const { items, next } = pageFrom(sorted, order, query)
@@ -165,8 +171,8 @@ export function nodeEndpoints(parts: { nodes: Nodes; whereabouts: () => Promise<
   ]
 }
 
-function isNamed({ id, name, heartbeat }: NodeView, part = ''): boolean {
-  const texts = [id, name, heartbeat?.site, heartbeat?.region]
+function isNamed({ id, name, heartbeat, remote }: NodeView, part = ''): boolean {
+  const texts = [id, name, heartbeat?.site, heartbeat?.region, heartbeat?.url, remote, heartbeat?.version]
   return texts.some((text) => text?.toLowerCase().includes(part.toLowerCase()))
 }
 
@@ -198,6 +204,7 @@ export function nodeJson(node: NodeView): z.input<typeof nodeShape> {
     region: heartbeat?.region ?? null,
     is_hub: heartbeat?.hub === true,
     url: heartbeat?.url ?? null,
+    address: node.remote ?? null,
     version: heartbeat?.version ?? null,
     capability: heartbeat ? capabilityOf(heartbeat) : null,
     cannot_enforce: node.unenforced.map(({ what }) => what),

@@ -23,8 +23,9 @@ import type { FleetTraffic } from '../storage/usage/traffic.js'
 import { CloneDetector } from './clone-detector.js'
 import { repositoriesEverAt } from './former-repositories.js'
 import type { FleetMembers, Heartbeat, PeerAddress, SyncOrders } from './heartbeat.js'
+import type { HistoryRecorder, LastHeard } from './history/recorder.js'
 import { ephemeralNode } from './node-authenticator.js'
-import { type NodeView, readNodeViews } from './node-views.js'
+import { type NodeView, offlineAfterMs, readNodeViews } from './node-views.js'
 import { PeerDirectory, shareSite } from './peer-directory.js'
 
 export interface NodesOptions {
@@ -34,6 +35,7 @@ export interface NodesOptions {
   downloads: Downloads
   refusals?: RefusalTally
   traffic?: Pick<FleetTraffic, 'report'>
+  history?: Pick<HistoryRecorder, 'hear'>
   lastUses?: Pick<TokenLastUses, 'merge'>
   /** The address and keys that join tokens pin; both keys in base64url. */
   primary: Readonly<Omit<JoinToken, 'secret' | 'node'>>
@@ -160,7 +162,10 @@ export class Nodes implements FleetMembers {
     this.#options.traffic?.report(served)
     this.#options.lastUses?.merge(tokenUses, this.#nowMs())
     this.#watch(node, alarmOf(status, this.#options.metadata.head) ?? this.#doubled(node, status, remote))
-    if (!node.ephemeral) await this.#keep(node.id, kept, remote)
+    if (!node.ephemeral) {
+      const last = await this.#keep(node.id, kept, remote)
+      await this.#options.history?.hear(node, status, last)
+    }
     const counts = [...downloads, ...confirmed.map((one) => ({ ...one, count: 0, by: undefined }))]
     const repositories = await repositoriesEverAt(
       this.#options,
@@ -195,18 +200,24 @@ export class Nodes implements FleetMembers {
     if (sentence !== undefined) this.#alarms.set(node.id, sentence)
   }
 
+  /** Returns the heartbeat before this one, if the node was offline in between. */
   async #keep(
     id: string,
     kept: Omit<Heartbeat, 'downloads' | 'confirmed' | 'served' | 'tokenUses'>,
     remote: string,
-  ): Promise<void> {
-    await this.#options.pool.query({
+  ): Promise<LastHeard | undefined> {
+    const stored = { ...kept, downloads: [], history: kept.history && {}, log: this.#options.metadata.head }
+    const offlineSince = new Date(this.#nowMs() - offlineAfterMs(this.#acquaintances.everyMs))
+    const { rows } = await this.#options.pool.query<{ at: Date; status: string }>({
       name: 'node_heartbeat',
-      text: `insert into node_status (id, at, remote, status) values ($1, $2, $3, $4)
-             on conflict (id) do update set at = excluded.at, remote = excluded.remote, status = excluded.status`,
-      values: [id, this.#now(), remote, JSON.stringify({ ...kept, downloads: [], log: this.#options.metadata.head })],
+      text: `with kept as (
+               insert into node_status (id, at, remote, status) values ($1, $2, $3, $4)
+               on conflict (id) do update set at = excluded.at, remote = excluded.remote, status = excluded.status
+             ) select at, status from node_status where id = $1 and at < $5`,
+      values: [id, this.#now(), remote, JSON.stringify(stored), offlineSince],
     })
     this.#acquaintances.note({ ...kept, id })
+    return rows.map(({ at, status }) => ({ atMs: at.getTime(), heartbeat: JSON.parse(status) as Heartbeat }))[0]
   }
 
   async peers(of: string, place: Pick<Heartbeat, 'site' | 'region' | 'hub'> = {}): Promise<PeerAddress[]> {

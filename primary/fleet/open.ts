@@ -24,6 +24,7 @@ import { fleetAddress, signedAddressOf } from './address.js'
 import { addressBookOf } from './address-book.js'
 import { type BlobCopies, copiesOf } from './copies.js'
 import { Fleet } from './fleet.js'
+import { HistoryRecorder } from './history/recorder.js'
 import { HoldingsSurvey } from './holdings-survey.js'
 import { LeaseReturns } from './lease-returns.js'
 import { Leases } from './leases.js'
@@ -39,10 +40,12 @@ import { Witnesses } from './witnesses.js'
 const CERTIFICATE_SECONDS = 24 * 3600
 const KEPT_PATCHES_BYTES = 4 * 1024 ** 3
 const GONE_NODES_MS = 15_000
+const OLD_HISTORY_MS = 3_600_000
 
 export interface OpenFleet {
   /** Members: they join, report and are removed here. */
   nodes: Nodes
+  nodeHistory: HistoryRecorder
   addressBook: () => Promise<AddressBook>
   leases: Leases
   /** How many copies of the blobs there are, and where. */
@@ -92,6 +95,10 @@ export async function openFleet(
     tlsPin: keys.tls.pin,
     tunnels: offeredTunnels(settings),
   }
+  const nodeHistory = new HistoryRecorder(pool, clock.nowMs)
+  await nodeHistory.resume(storage.lastRanMs)
+  const forgetOld = clock.whenSure(() => nodeHistory.forgetOld())
+  life.regularly(forgetOld, OLD_HISTORY_MS, 'the old history of nodes was not removed')
   const nodes = new Nodes({
     pool,
     ledger,
@@ -99,6 +106,7 @@ export async function openFleet(
     downloads,
     refusals: parts.refusals.pending,
     traffic,
+    history: nodeHistory,
     lastUses: accounts.lastUses,
     primary,
     nowMs: clock.nowMs,
@@ -190,6 +198,7 @@ export async function openFleet(
   }
   return {
     nodes,
+    nodeHistory,
     addressBook,
     leases,
     whereabouts: () => whereabouts(copies),

@@ -69,6 +69,8 @@ export interface PrimaryStorage {
   signing: SigningKeys
   signer: Signer
   clock: PrimaryClock
+  /** When a primary last ran before this start, within seconds. undefined: the registry is new. */
+  lastRanMs: number | undefined
 }
 
 /** What differs when several primaries share a database. */
@@ -122,9 +124,10 @@ export async function openStorage(
     onNewKey: role?.shareKeys,
   })
   const tail = await LogTail.open(join(settings.data, 'log'), keys.fleet)
+  const lastRanMs = lastSigned && realMs(lastSigned.time, state.access('clock', 'correction'))
   await clock.resume({
     file: join(settings.data, 'log', 'clock.json'),
-    lastMs: lastSigned && realMs(lastSigned.time, state.access('clock', 'correction')),
+    lastMs: lastRanMs,
     onLeap: (leapMs) => log.error({ alarm: true }, `${leapSentence(leapMs)}. ${LEAP_REMEDY}`),
     onError: (error) => log.warn(errorFields(error), 'the time that the clock has skipped was not written down'),
   })
@@ -186,6 +189,7 @@ export async function openStorage(
     if (items.length > 0) logReader.wake()
   })
   return {
+    lastRanMs,
     keysDir,
     keys,
     sealingKey,

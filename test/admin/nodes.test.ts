@@ -8,7 +8,7 @@ import type { PageContext } from '../../admin/pages/page.js'
 import { over } from '../access/over.js'
 
 function node(name: string, status: string, lag: number | null): object {
-  const unknown = ['last_heartbeat', 'cache_used_bytes', 'version', 'alarm', 'site', 'region', 'replaced_by']
+  const unknown = ['last_heartbeat', 'cache_used_bytes', 'version', 'alarm', 'site', 'region', 'replaced_by', 'url']
   const known = { id: name, name, status, lag, repositories: [], cannot_enforce: [] }
   return { ...Object.fromEntries(unknown.map((field) => [field, null])), ...known }
 }
@@ -34,7 +34,7 @@ describe('the list of nodes', () => {
   it('begins with the nodes that are behind or offline, the farthest behind first', async () => {
     const nodes = [node('attic', 'online', 0), node('barn', 'online', 1), node('cellar', 'offline', 9)]
     const text = await shown([...nodes, node('gone', 'revoked', 50)])
-    assert.match(text, /^ cellar is offline and 9 changes behind barn is 1 change behind Node /)
+    assert.match(text, /^ cellar is offline and 9 changes behind barn is 1 change behind Name, /)
     assert.match(text, /cellar offline.*barn online.*attic online/)
   })
 

@@ -16,6 +16,7 @@ import { endpointMatcher } from '../../protocol/rest/api/match.js'
 import { affected, osv } from '../advisories/osv.js'
 import { importAll } from '../import/command.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../support/fleet.js'
+import { reportingNode } from '../support/generated-sites.js'
 import { publishDocument } from '../support/npm-package.js'
 import { installing } from '../support/plugin.js'
 import { openReceiver, type Receiver } from '../support/receiver.js'
@@ -76,7 +77,16 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/projects', { key: 'garden', name: 'Garden' })
     await api('POST', '/api/v1/projects/garden/service-accounts', { username: 'robot' })
     await api('POST', '/api/v1/groups', { name: 'gardeners' })
-    await api('POST', '/api/v1/edge-nodes', { name: 'shed' })
+    const shed = await reportingNode(fleet, 'shed')
+    const counts = {
+      requests: 30,
+      cache_files: 1,
+      cache_bytes: 9,
+      primary_ms: 60_000,
+      within_2000: 30,
+      from_primary: 4,
+    }
+    await shed.report([{ startMs: Date.now(), counts, senders: [] }]).finally(shed.close)
     await api('POST', '/api/v1/repositories', { key: 'web', name: 'web', format: 'npm', repo_type: 'local' })
     await api('POST', '/api/v1/repositories', {
       key: 'world',

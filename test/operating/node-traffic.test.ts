@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { it } from 'node:test'
 import { TrafficHistory } from '../../node/traffic/traffic-history.js'
+import { nodeHistoryShape } from '../../protocol/rest/shapes/node-history.js'
 import { nodeList } from '../../protocol/rest/shapes/nodes.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, testFleet, until } from '../support/fleet.js'
@@ -11,7 +12,7 @@ import { gated, scriptedUpstream } from '../support/upstream.js'
 
 const KIB = 1024
 
-it('a node’s page says what it served and saved, also before a restart without the primary', async (test) => {
+it('pages, REST and metrics agree on what a node served and saved, also before a restart without the primary', async (test) => {
   const far = gated(randomBytes(200 * KIB), 100 * KIB)
   const upstream = await scriptedUpstream(far.answer)
   const databaseUrl = (await newDatabase()) ?? assert.fail('npm test provides the database server')
@@ -39,6 +40,10 @@ it('a node’s page says what it served and saved, also before a restart without
   await download('far/b.bin')
   await fleet.stopPrimary()
   await download('files/a/1/a.bin')
+  const metrics = await (await fetch(`${fleet.nodeUrls[0]}/metrics`)).text()
+  const counted = ['client_requests', 'line_received_bytes'].map((name) =>
+    Number(new RegExp(`^cairn_${name}_total\\S* (\\d+)`, 'm').exec(metrics)?.[1]),
+  )
   await fleet.stopNode(0)
   await fleet.startPrimary()
   await fleet.startNode(0)
@@ -50,11 +55,23 @@ it('a node’s page says what it served and saved, also before a restart without
     [traffic?.from_primary_bytes, traffic?.from_upstreams_bytes, traffic?.saved_bytes],
     [100 * KIB, 200 * KIB, 300 * KIB],
   )
+  const total = async () => nodeHistoryShape.parse(await fleet.api('GET', `/api/v1/mesh/history?node=${id}`)).total
+  await until(async () => (await total())?.files === 4)
+  const { line_from, saved_bytes, hit_rate, requests, wait_p95_ms } = (await total()) ?? assert.fail()
+  assert.deepEqual(line_from, { primary: 100 * KIB, upstreams: 200 * KIB, other_sites: 0 })
+  assert.deepEqual([saved_bytes, hit_rate], [300 * KIB, 0.5])
+  assert.deepEqual([requests, 300 * KIB], counted, 'the metrics agree')
+  assert.ok(wait_p95_ms !== null && wait_p95_ms > 0)
   const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
-  assert.match((await session.get(`/admin/nodes/${id}`)).text, /Traffic since[\s\S]*50 % of what clients received/)
+  const pageOf = async (path: string) => (await session.get(path)).text
+  for (const path of [`/admin/nodes/${id}`, '/admin/sites', '/admin/sites/node-1', '/admin/operations'])
+    assert.match(await pageOf(path), /Saved.{0,40}>300\sKiB<.{0,80}50\s% of what clients received/s, path)
+  assert.match(await pageOf('/admin/nodes/map'), /class="label"[^>]*>([\d.]+\sms · )?300\sKiB</)
 
-  // The heartbeats of the previous release lack the field.
+  // The heartbeats of earlier releases lack these fields.
   await fleet.stopNode(0)
+  await query(databaseUrl, "update node_status set status = status::jsonb - 'history'")
+  assert.match(await pageOf(`/admin/nodes/${id}`), /Traffic since[\s\S]*50 % of what clients received/)
   await query(databaseUrl, "update node_status set status = status::jsonb - 'recentTraffic'")
   assert.match((await session.get(`/admin/nodes/${id}`)).text, /Saved<\/dt><dd>unknown/)
 })

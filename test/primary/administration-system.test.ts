@@ -77,7 +77,7 @@ describe('the system administration pages', () => {
     const list = (await admin.get('/admin/nodes')).text
     const path = /href="(\/admin\/nodes\/[^"]+)">node-1</.exec(list)?.[1] ?? assert.fail(list)
     assert.match(list, /class="state online"/)
-    assert.match((await admin.get(path)).text, /Served.*B to clients, and .*Fetched.*B from the primary/s)
+    assert.match((await admin.get(path)).text, /Saved.*Hit rate.*Outages/s)
     const policy = { do: 'create', repository: 'lib*', mode: 'scheduled' }
     const refused = await admin.post(path, policy)
     assert.ok(refused.status === 400 && refused.text.includes('a scheduled policy needs a window'), refused.text)

@@ -9,6 +9,7 @@ import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import type { OpenBuilds } from '../../primary/delivery/builds/open.js'
 import { DECLARED } from '../../primary/features.js'
+import { HistoryRecorder } from '../../primary/fleet/history/recorder.js'
 import { Leases } from '../../primary/fleet/leases.js'
 import { LockSurveys } from '../../primary/fleet/lock-surveys.js'
 import { Nodes } from '../../primary/fleet/nodes.js'
@@ -750,6 +751,7 @@ async function build({ pool }: TestDatabase) {
     downloads,
     traffic: new FleetTraffic(pool),
     packageOf: (_, name) => name,
+    nodeHistory: new HistoryRecorder(pool, Date.now),
     nodes: new Nodes({
       pool,
       ledger,

@@ -1,138 +1,176 @@
-/** The map of the mesh as SVG: a box for each place, grouped by region, and a line for each connection. The table behind it says the same. */
+/**
+ * The map of the mesh as SVG: a box for each site, grouped by region, with those in trouble first. A line leads to the primary, and one along
+ * each connection; its width and its label say what it carried. The tables behind the map say the same.
+ */
 import type { z } from 'zod'
 import type { mapShape } from '../../../protocol/rest/shapes/mesh.js'
-import { type Content, type Html, html } from '../../html.js'
-import { count } from '../../units.js'
-import { adminPath } from '../page.js'
-export type MeshMap = z.output<typeof mapShape>
-export type MeshPlace = MeshMap['places'][number]
+import type { HistoryPeriod, sitesShape } from '../../../protocol/rest/shapes/node-history.js'
+import { type Html, html } from '../../html.js'
+import { bytes, count, milliseconds, percent } from '../../units.js'
+import { type Site, sitePath, siteState } from './sites.js'
 
-interface Spot {
-  x: number
-  y: number
+type Mesh = z.output<typeof mapShape>
+export type MappedSite = Site & Pick<Mesh['places'][number], 'cache_used_bytes' | 'cache_limit_bytes'>
+
+export interface SiteLink {
+  sites: readonly [string, string]
+  connections: number
+  rttMs: number | null
+  bytes: number
 }
 
-/** More places than this make a map that nobody can read. */
-const MAX_PLACES = 40
-/** More connections than this hide each other. */
-const MAX_LINKS = 36
-const MAX_COLUMNS = 5
-const BOX = { width: 168, height: 62 }
-const GAP = { x: 20, y: 34 }
-const TITLE = 30
-const TOP = 96
-const CHARACTERS = 19
-
-/** The places that fit on the map, those with the most nodes first. */
-export function mapped({ places }: MeshMap): MeshPlace[] {
-  return places.toSorted((a, b) => b.nodes.length - a.nodes.length).slice(0, MAX_PLACES)
+export interface MeshMap {
+  period: HistoryPeriod
+  /** Those in trouble first. */
+  sites: MappedSite[]
+  /** The busiest first. */
+  links: SiteLink[]
 }
 
-export function hasDrawnLinks({ links }: MeshMap): boolean {
-  return links.length <= MAX_LINKS
+/** More sites than this make a map that nobody can read, and more connections hide each other. */
+export const MOST_DRAWN = { sites: 40, links: 36 }
+/** The sites stand below each other, so that no line passes behind a box, and a phone shows all but the connections between them. */
+const BOX = { x: 176, width: 172, height: 54, gap: 18 }
+const PRIMARY = { x: 8, y: 8, width: 120, height: 40, trunk: 22 }
+const TITLE = 26
+/** How far an arc between sites reaches to the right, and the room for its label. */
+const ARC = { least: 30, most: 330, label: 130, line: 15 }
+const CHARACTERS = 18
+
+/** Joins the state of the mesh with the figures of a period. `region`: only this one; '' stands for the sites without a region. */
+export function meshMap(mesh: Mesh, figures: z.output<typeof sitesShape>, region: string | undefined): MeshMap {
+  const places = new Map(mesh.places.map((place) => [place.place, place]))
+  const sites = figures.sites.flatMap((site) => {
+    const { cache_used_bytes = 0, cache_limit_bytes = 0 } = places.get(site.site) ?? {}
+    const isChosen = site.nodes > 0 && (region === undefined || region === (site.region ?? ''))
+    return isChosen ? [{ ...site, cache_used_bytes, cache_limit_bytes }] : []
+  })
+  const links = new Map<string, SiteLink>()
+  for (const { places: ends, connections, rtt_ms: rttMs } of mesh.links)
+    links.set(JSON.stringify(ends), { sites: ends, connections, rttMs, bytes: 0 })
+  for (const carried of figures.between) {
+    const key = JSON.stringify(carried.sites)
+    links.set(key, { connections: 0, rttMs: null, ...links.get(key), ...carried })
+  }
+  const names = new Set(sites.map(({ site }) => site))
+  const within = [...links.values()].filter(({ sites: ends }) => ends.every((end) => names.has(end)))
+  return { period: figures.period, sites, links: within.sort((a, b) => b.bytes - a.bytes) }
 }
 
-/** The places of one region, and the connections between them. */
-export function inRegion({ places, links }: MeshMap, region: string): MeshMap {
-  const chosen = places.filter((place) => (place.region ?? '') === region)
-  const names = new Set(chosen.map(({ place }) => place))
-  return { places: chosen, links: links.filter(({ places: ends }) => ends.every((end) => names.has(end))) }
+/** The bytes that a site got from the primary, with those that the primary passed on from upstreams. */
+export function fromPrimary({ figures }: Site): number | undefined {
+  return figures ? figures.line_from.primary + figures.line_from.upstreams : undefined
 }
 
 export function drawMap(map: MeshMap): Html {
-  const shown = mapped(map)
-  const regions = [...new Set(shown.map(({ region }) => region))]
-    .toSorted((a, b) => ((a ?? '') < (b ?? '') ? -1 : 1))
-    .map((region) => [region, shown.filter((place) => place.region === region)] as const)
-  // A small fleet fits on a phone.
-  const columns = Math.min(MAX_COLUMNS, Math.max(1, ...regions.map(([, places]) => places.length)))
-  const width = columns * (BOX.width + GAP.x) + GAP.x
-  const spots = new Map<string, Spot>()
-  const bands: Html[] = []
-  let y = TOP
-  for (const [region, places] of regions) {
-    const hasTitle = regions.length > 1 || region !== null
-    const start = y + (hasTitle ? TITLE : GAP.y / 2)
-    const left = (width - Math.min(columns, places.length) * (BOX.width + GAP.x) + GAP.x) / 2
-    places.forEach(({ place }, i) => {
-      const [column, line] = [i % columns, Math.floor(i / columns)]
-      spots.set(place, { x: left + column * (BOX.width + GAP.x), y: start + line * (BOX.height + GAP.y) })
-    })
-    const end = start + Math.ceil(places.length / columns) * (BOX.height + GAP.y) - GAP.y / 2
-    const title = region === null ? 'Without a region' : `Region ${region}`
-    if (hasTitle)
-      bands.push(html`<rect class="band" x="4" y="${y}" width="${width - 8}" height="${end - y}" rx="10"/>
-<text class="region" x="18" y="${y + 19}">${title}</text>`)
-    y = end + GAP.y / 2
+  const shown = map.sites.slice(0, MOST_DRAWN.sites)
+  const regions = [...Map.groupBy(shown, ({ region }) => region)]
+  /** The middle of each site's box. */
+  const heights = new Map<string, number>()
+  const titles: Html[] = []
+  let y = PRIMARY.y + PRIMARY.height
+  for (const [region, sites] of regions) {
+    if (regions.length > 1 || region !== null) {
+      y += TITLE
+      titles.push(
+        html`<text class="region" x="${BOX.x}" y="${y - 8}">${region === null ? 'Without a region' : `Region ${region}`}</text>`,
+      )
+    }
+    for (const { site } of sites) {
+      heights.set(site, y + BOX.height / 2)
+      y += BOX.height + BOX.gap
+    }
   }
-  const primary = { x: width / 2 - BOX.width / 2, y: 8 }
+  const heightOf = (site: string) => heights.get(site) ?? 0
+  const links = map.links.filter(({ sites }) => sites.every((site) => heights.has(site))).slice(0, MOST_DRAWN.links)
+  const lines = [...shown.map((site) => toPrimary(site, heightOf(site.site))), ...arcs(links, heightOf)]
+  const most = Math.max(1, ...lines.map((line) => line.bytes))
+  const width = Math.max(BOX.x + BOX.width + 8, ...lines.map(({ right }) => right))
   return html`<div class="scroll map" tabindex="0" role="region" aria-label="Map of the mesh"><svg viewBox="0 0 ${width} ${y}" width="${width}" height="${y}" role="group" aria-label="${summary(map)}">
-${bands}
-${shown.filter((place) => followsPrimary(place, map)).map((place) => toPrimary(primary, spots.get(place.place)))}
-${hasDrawnLinks(map) && map.links.map((link) => connection(link, spots))}
-<rect class="box primary" x="${primary.x}" y="${primary.y}" width="${BOX.width}" height="46" rx="8"/>
-<text class="name middle" x="${width / 2}" y="${primary.y + 28}">Primary</text>
-${shown.map((place) => box(place, spots.get(place.place)))}
+${lines.map(({ look, path, words, bytes: carried }) => html`<path class="${look}" stroke-width="${(1 + 6 * Math.sqrt(carried / most)).toFixed(1)}" d="${path}"><title>${words}</title></path>`)}
+<rect class="box primary" x="${PRIMARY.x}" y="${PRIMARY.y}" width="${PRIMARY.width}" height="${PRIMARY.height}" rx="8"/>
+<text class="name middle" x="${PRIMARY.x + PRIMARY.width / 2}" y="${PRIMARY.y + 25}">Primary</text>
+${titles}${shown.map((site) => box(site, heightOf(site.site) - BOX.height / 2, map.period))}
+${lines.map(({ label }) => label && html`<text class="label" x="${label.x}" y="${label.y}">${label.text}</text>`)}
 </svg></div>`
 }
 
-function summary({ places }: MeshMap): string {
-  const nodes = places.reduce((sum, place) => sum + place.nodes.length, 0)
-  const online = places.reduce((sum, place) => sum + place.online, 0)
-  return `${count(nodes, 'node')} at ${count(places.length, 'site')}, ${online} online. The table below has the details.`
+function summary({ sites }: MeshMap): string {
+  const sum = (field: 'nodes' | 'online') => sites.reduce((total, site) => total + site[field], 0)
+  return `${count(sum('nodes'), 'node')} at ${count(sites.length, 'site')}, ${sum('online')} online. The tables below have the details.`
 }
 
-/** The nodes of a region follow its hubs instead of the primary, if it has any. */
-function followsPrimary({ region, nodes, online }: MeshPlace, { places }: MeshMap): boolean {
-  if (online === 0) return false
-  const hasHub = (some: MeshPlace['nodes']) => some.some(({ is_hub, status }) => is_hub && status === 'online')
-  return region === null || hasHub(nodes) || !places.some((other) => other.region === region && hasHub(other.nodes))
+interface MapLine {
+  look: string
+  path: string
+  /** Where the line and its label end. */
+  right: number
+  bytes: number
+  words: string
+  label: { x: number; y: number; text: string } | undefined
 }
 
-function toPrimary(from: Spot, to: Spot | undefined): Content {
-  if (!to) return undefined
-  const [start, end] = [
-    { x: from.x + BOX.width / 2, y: from.y + 46 },
-    { x: to.x + BOX.width / 2, y: to.y },
-  ]
-  const bend = (start.y + end.y) / 2
-  return html`<path class="feed" d="M${start.x} ${start.y}C${start.x} ${bend} ${end.x} ${bend} ${end.x} ${end.y}"/>`
+function lineWords(rttMs: number | null | undefined, carried: number | undefined): string {
+  return [typeof rttMs === 'number' && milliseconds(rttMs), carried !== undefined && bytes(carried)]
+    .filter(Boolean)
+    .join(' · ')
 }
 
-function connection({ places, connections, rtt_ms }: MeshMap['links'][number], spots: Map<string, Spot>): Content {
-  const [a, b] = places.map((place) => spots.get(place))
-  if (!a || !b) return undefined
-  const middle = (spot: Spot) => ({ x: spot.x + BOX.width / 2, y: spot.y + BOX.height / 2 })
-  const [from, to] = [middle(a), middle(b)]
-  // Boxes of one line are connected by an arc below them, so that those in between stay readable.
-  const dip = from.y === to.y ? BOX.height / 2 + GAP.y - 6 : 0
-  const width = Math.min(5, 1 + Math.log2(connections))
-  const words = `${places.join(' – ')}: ${count(connections, 'connection')}${rtt_ms === null ? '' : `, ${rtt_ms} ms`}`
-  return html`<path class="link" stroke-width="${width.toFixed(1)}" d="M${from.x} ${from.y}C${from.x} ${from.y + dip} ${to.x} ${to.y + dip} ${to.x} ${to.y}"><title>${words}</title></path>`
+function toPrimary(site: Site, y: number): MapLine {
+  const text = lineWords(site.figures?.round_trip_ms, fromPrimary(site))
+  return {
+    look: site.online === 0 ? 'broken' : 'feed',
+    path: `M${PRIMARY.trunk} ${PRIMARY.y + PRIMARY.height}V${y - 16}q0 16 16 16H${BOX.x}`,
+    right: BOX.x,
+    bytes: fromPrimary(site) ?? 0,
+    words: `Primary – ${site.site}: ${text}`,
+    label: { x: PRIMARY.trunk + 18, y: y - 9, text },
+  }
 }
 
-function box(place: MeshPlace, spot: Spot | undefined): Content {
-  if (!spot) return undefined
-  const { nodes, online, lag } = place
-  const look = online === nodes.length ? 'online' : online === 0 ? 'offline' : 'pending'
-  const [only] = nodes
-  const path =
-    nodes.length === 1 && only
-      ? adminPath`/nodes/${only.id}`
-      : `${adminPath`/nodes`}?${new URLSearchParams({ name: place.place })}`
-  const state = nodes.length === 1 ? (online === 1 ? 'online' : 'offline') : `${online} of ${nodes.length} online`
-  const behind = lag === null || lag === 0 ? '' : `, ${count(lag, 'change')} behind`
-  const used = place.cache_limit_bytes === 0 ? 0 : place.cache_used_bytes / place.cache_limit_bytes
-  return html`<a href="${path}" aria-label="${`${place.place}: ${state}${behind}`}"><rect class="box" x="${spot.x}" y="${spot.y}" width="${BOX.width}" height="${BOX.height}" rx="8"/>
-<circle class="${look}" cx="${spot.x + 16}" cy="${spot.y + 20}" r="5"/>
-<text class="name" x="${spot.x + 28}" y="${spot.y + 25}">${shortened(place.place)}</text>
-<text class="detail" x="${spot.x + 12}" y="${spot.y + 43}">${shortened(`${state}${behind}`, 25)}</text>
-<rect class="track" x="${spot.x + 12}" y="${spot.y + 51}" width="${BOX.width - 24}" height="4" rx="2"/>
-<rect class="fill" x="${spot.x + 12}" y="${spot.y + 51}" width="${Math.round((BOX.width - 24) * Math.min(1, used))}" height="4" rx="2"/>
+/** A label that would cover that of a busier connection is left out. */
+function arcs(links: readonly SiteLink[], heightOf: (site: string) => number): MapLine[] {
+  const x = BOX.x + BOX.width
+  const labels: NonNullable<MapLine['label']>[] = []
+  return links.map((link) => {
+    const [from = 0, to = 0] = link.sites.map(heightOf).sort((a, b) => a - b)
+    // Arcs of neighbouring lengths are a label apart, as long as there is room.
+    const reach = Math.round(
+      Math.min(ARC.most, ARC.least + ARC.label * Math.log2((to - from) / (BOX.height + BOX.gap))),
+    )
+    const text = lineWords(link.rttMs, link.bytes)
+    const label = { x: x + reach + 8, y: (from + to) / 2 + 4, text }
+    const isFree = !labels.some(
+      (other) => Math.abs(other.y - label.y) < ARC.line && Math.abs(other.x - label.x) < ARC.label - 8,
+    )
+    if (isFree && link.bytes > 0) labels.push(label)
+    return {
+      look: link.bytes === 0 ? 'link idle' : 'link',
+      path: `M${x} ${from + 8}A${reach} ${(to - from) / 2 - 8} 0 0 1 ${x} ${to - 8}`,
+      right: label.x + ARC.label,
+      bytes: link.bytes,
+      words: `${link.sites.join(' – ')}: ${count(link.connections, 'connection')}, ${text}`,
+      label: labels.includes(label) ? label : undefined,
+    }
+  })
+}
+
+function box(site: MappedSite, y: number, period: HistoryPeriod): Html {
+  const { x, width, height } = BOX
+  const { look, text } = siteState(site)
+  const hitRate = site.figures?.hit_rate ?? null
+  const detail = look === 'online' && hitRate !== null ? `${text}, ${percent(hitRate)} hits` : text
+  const used = site.cache_limit_bytes === 0 ? 0 : site.cache_used_bytes / site.cache_limit_bytes
+  return html`<a href="${sitePath(site.site, period)}" class="${look}" aria-label="${site.site}: ${detail}"><rect class="box" x="${x}" y="${y}" width="${width}" height="${height}" rx="8"/>
+<circle cx="${x + 16}" cy="${y + 15}" r="5"/>
+<text class="name" x="${x + 28}" y="${y + 20}">${shortened(site.site)}</text>
+<text class="detail" x="${x + 12}" y="${y + 37}">${detail}</text>
+<rect class="track" x="${x + 12}" y="${y + 44}" width="${width - 24}" height="4" rx="2"/>
+<rect class="fill" x="${x + 12}" y="${y + 44}" width="${Math.round((width - 24) * Math.min(1, used))}" height="4" rx="2"/>
 </a>`
 }
 
-function shortened(text: string, most = CHARACTERS): string {
+function shortened(text: string): string {
   const characters = [...text]
-  return characters.length > most ? `${characters.slice(0, most - 1).join('')}…` : text
+  return characters.length > CHARACTERS ? `${characters.slice(0, CHARACTERS - 1).join('')}…` : text
 }

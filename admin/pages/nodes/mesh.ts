@@ -1,34 +1,65 @@
 /** The fleet as a whole: its map, where files are stored, and what would be lost with a place. */
 import { lonelyFileList, mapShape, whereaboutsShape } from '../../../protocol/rest/shapes/mesh.js'
+import { type HistoryPeriod, sitesShape } from '../../../protocol/rest/shapes/node-history.js'
+import { periodLinks } from '../../charts/periods.js'
 import { html } from '../../html.js'
-import { api, queryOf } from '../../rest.js'
-import { numbers, pager, row, table } from '../../table.js'
-import { bytes, count } from '../../units.js'
+import { api } from '../../rest.js'
+import { numbers, pager, type Row, row, table } from '../../table.js'
+import { bytes, count, milliseconds } from '../../units.js'
 import { address } from '../address.js'
 import { type AdminPage, adminPath } from '../page.js'
-import { drawMap, hasDrawnLinks, inRegion, type MeshPlace, mapped } from './mesh-map.js'
-
-const PER_PAGE = 100
+import { PERIODS, periodOf, periodWords, shown } from './history.js'
+import { drawMap, fromPrimary, type MappedSite, MOST_DRAWN, meshMap, type SiteLink } from './mesh-map.js'
+import { partOf } from './node-list.js'
+import { sitePath, siteState, siteTroubles } from './sites.js'
 
 const map: AdminPage = {
   path: '/admin/nodes/map',
   link: { text: 'Map', for: 'auditor' },
-  show: async ({ rest, query, path, forms }) => {
-    const whole = await rest.get(api`/mesh/map`, mapShape)
-    const regions = [...new Set(whole.places.map(({ region }) => region ?? ''))].toSorted()
-    const region = regions.find((one) => one === query.get('region'))
-    const known = region === undefined ? whole : inRegion(whole, region)
-    const start = Math.max(0, Math.floor(Number(query.get('from')) || 0))
-    const rows = known.places.slice(start, start + PER_PAGE).map((place) => placeRow(place))
-    const hidden = known.places.length - mapped(known).length
+  show: async (context) => {
+    const { rest, query, forms } = context
+    const period = periodOf(query)
+    const mesh = await rest.get(api`/mesh/map`, mapShape)
+    const figures = await rest.get(api`/mesh/sites`, sitesShape, { period })
+    const title = 'Map of the mesh'
+    if (mesh.places.length === 0)
+      return {
+        title,
+        content: html`<p class="empty">No node has joined. <a href="${adminPath`/nodes/join`}">Join the first one</a></p>`,
+      }
+    const regions = [...new Set(mesh.places.map(({ region }) => region ?? ''))].toSorted()
+    const known = meshMap(
+      mesh,
+      figures,
+      regions.find((one) => one === query.get('region')),
+    )
+    const { items, links } = partOf(known.sites, context)
+    const chooser = forms.searchForm('Show', query, (fields) => [
+      fields.select(
+        'region',
+        'Region',
+        [['all', 'all'], ...regions.map((one): [string, string] => [one, one || 'without a region'])],
+        'all',
+      ),
+      html`<input type="hidden" name="period" value="${period}">`,
+    ])
+    const isCrowded = known.sites.length > MOST_DRAWN.sites || known.links.length > MOST_DRAWN.links
     return {
-      title: 'Map of the mesh',
-      content: html`${regions.length > 1 && forms.searchForm('Show', query, (fields) => fields.select('region', 'Region', [['all', 'all'], ...regions.map((one): [string, string] => [one, one || 'without a region'])], 'all'))}
-${known.places.length === 0 ? html`<p class="empty">No node has joined. <a href="${adminPath`/nodes/join`}">Join the first one</a></p>` : drawMap(known)}
-${hidden > 0 && html`<p class="note">The map shows the ${mapped(known).length} sites with the most nodes. The table has all of them.</p>`}
-<p class="note">Dashed lines lead to the primary. ${hasDrawnLinks(known) ? 'Other lines are connections between nodes.' : 'There are too many connections between nodes to draw; choose a region to see its own.'} The bar in each box is the cache.</p>
-${table(['Site', 'Region', 'Nodes', 'Behind', ...['Cache', 'From primary', 'From peers', 'To peers'].map(numbers)], rows, 'There are no sites.')}
-${known.places.length > start + PER_PAGE && html`<p><a href="${path}?${queryOf({ region, from: String(start + PER_PAGE) })}">Next</a></p>`}`,
+      title,
+      content: html`${siteTroubles(known.sites, period)}${regions.length > 1 && chooser}${periodLinks(PERIODS, period, context)}
+${drawMap(known)}
+<p class="note">Each line has its round trip, and the files that it carried ${periodWords(period)}. The bar in each box is the cache.${isCrowded && ` The map shows up to ${MOST_DRAWN.sites} sites, those in trouble first, and their ${MOST_DRAWN.links} busiest connections.`}</p>
+<section><h2>Sites</h2>${table(
+        [
+          'Site',
+          'Region',
+          'Status',
+          ...['Round trip', 'From the primary', 'From other sites', 'To other nodes', 'Cache'].map(numbers),
+        ],
+        items.map((site) => siteRow(site, period)),
+        '',
+      )}${links}</section>
+${known.links.length > 0 && html`<section><h2>Between sites</h2>${table(['Sites', ...['Connections', 'Round trip', 'Carried'].map(numbers)], known.links.slice(0, MOST_DRAWN.links).map(linkRow), '')}</section>`}`,
     }
   },
 }
@@ -91,19 +122,22 @@ ${table(['File', 'Repository', numbers('Size')], rows, 'Every file has another c
 
 export const meshPages: readonly AdminPage[] = [map, copies, onlyThere]
 
-function placeRow(place: MeshPlace): ReturnType<typeof row> {
-  const { nodes, online, lag } = place
-  const names = nodes.slice(0, 5).map((node) => html`<a href="${adminPath`/nodes/${node.id}`}">${node.name}</a> `)
+function siteRow(site: MappedSite, period: HistoryPeriod): Row {
+  const { look, text } = siteState(site)
   return row(
-    place.place,
-    place.region ?? '—',
-    html`<span class="state ${online === nodes.length ? 'online' : online === 0 ? 'offline' : 'pending'}">${online} of ${nodes.length}</span> <small>${names}${nodes.length > 5 && `and ${nodes.length - 5} more`}</small>`,
-    lag === null ? '—' : lag === 0 ? 'up to date' : count(lag, 'change'),
-    `${bytes(place.cache_used_bytes)} of ${bytes(place.cache_limit_bytes)}`,
-    bytes(place.from_primary_bytes),
-    bytes(place.from_peers_bytes),
-    bytes(place.to_peers_bytes),
+    html`<a href="${sitePath(site.site, period)}">${site.site}</a>`,
+    site.region ?? '—',
+    html`<span class="state ${look}">${text}</span>`,
+    shown(site.figures?.round_trip_ms, milliseconds),
+    shown(fromPrimary(site), bytes),
+    shown(site.figures?.line_from.other_sites, bytes),
+    shown(site.figures?.to_peers_bytes, bytes),
+    `${bytes(site.cache_used_bytes)} of ${bytes(site.cache_limit_bytes)}`,
   )
+}
+
+function linkRow(link: SiteLink): Row {
+  return row(link.sites.join(' – '), link.connections, shown(link.rttMs, milliseconds), bytes(link.bytes))
 }
 
 function amountOf({ blobs, bytes: size }: { blobs: number; bytes: number }): string {

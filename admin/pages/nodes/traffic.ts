@@ -1,12 +1,11 @@
-/** What a node has served, what it fetched for that, and the difference, which its cache has saved. */
+/** What a node has served, fetched and saved, for nodes of the earlier versions that report these sums instead of a history. */
 import type { z } from 'zod'
 import type { nodeShape } from '../../../protocol/rest/shapes/nodes.js'
 import { type Content, html } from '../../html.js'
 import { moment, properties } from '../../table.js'
 import { bytes } from '../../units.js'
 
-export function trafficSection({ recent_traffic: traffic, last_heartbeat }: z.output<typeof nodeShape>): Content {
-  if (last_heartbeat === null) return undefined
+export function trafficSection({ recent_traffic: traffic }: z.output<typeof nodeShape>): Content {
   if (!traffic)
     return html`<section><h2>Traffic</h2>${properties(['Served', 'unknown'], ['Saved', 'unknown'])}
 <p class="note">This node’s version keeps no record of its traffic. The record begins when the node is upgraded.</p></section>`
@@ -20,7 +19,7 @@ export function trafficSection({ recent_traffic: traffic, last_heartbeat }: z.ou
     ['Patches', patchWords(traffic.rebuilt_bytes, traffic.patch_bytes)],
     ['Saved', savedWords(saved, served)],
   )}
-<p class="note">The saving is what clients received, less all that the node fetched. The figures cover 30 days at most.</p></section>`
+<p class="note">The saving is what clients received, less all that the node fetched. The figures cover 30 days at most. Charts begin when the node is upgraded.</p></section>`
 }
 
 function patchWords(rebuilt: number, patches: number): string {

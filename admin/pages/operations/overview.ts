@@ -3,8 +3,10 @@ import type { z } from 'zod'
 import { trafficList } from '../../../protocol/rest/shapes/activity.js'
 import { diskShape } from '../../../protocol/rest/shapes/disk.js'
 import { jobList } from '../../../protocol/rest/shapes/jobs.js'
+import { nodeHistoryShape } from '../../../protocol/rest/shapes/node-history.js'
 import { overviewShape } from '../../../protocol/rest/shapes/overview.js'
-import { repositoryUsageList } from '../../../protocol/rest/shapes/usage.js'
+import { statPanel, statPanels } from '../../charts/stat-panel.js'
+import { chartCards } from '../../charts/time-chart.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api, type RestReader } from '../../rest.js'
 import { ago, type LivePart, live, row, table } from '../../table.js'
@@ -12,7 +14,7 @@ import { bytes, count, duration } from '../../units.js'
 import { type AdminPage, adminPath } from '../page.js'
 import { inboxSection } from '../protection/inbox.js'
 import { alarmList, ifAnswered } from './alarms.js'
-import { charts, TRAFFIC_HOURS } from './charts.js'
+import { downloadsCard, savedCard, TRAFFIC_HOURS } from './charts.js'
 import { type Job, outcomeOf, stateOf, titleOf } from './job-words.js'
 import { diskWords } from './storage.js'
 
@@ -34,26 +36,40 @@ export const overviewPages: readonly AdminPage[] = [
 
 /** This part changes slowly, and many people keep it open. REST decides what each of them sees. */
 export async function operationsNow(rest: RestReader, nowMs: number): Promise<LivePart> {
-  const [overview, alarms, traffic, usage, disk, jobs, backups] = await Promise.all([
+  const [overview, alarms, traffic, history, disk, jobs, backups] = await Promise.all([
     rest.get(api`/overview`, overviewShape),
     alarmList(rest),
     ifAnswered(rest, api`/traffic`, trafficList, { hours: String(TRAFFIC_HOURS) }),
-    ifAnswered(rest, api`/usage`, repositoryUsageList, { order: 'largest', limit: '1000' }),
+    ifAnswered(rest, api`/mesh/history`, nodeHistoryShape, { period: 'day' }),
     ifAnswered(rest, api`/disk`, diskShape),
     ifAnswered(rest, api`/jobs`, jobList, { limit: String(SHOWN_JOBS) }),
     ifAnswered(rest, api`/jobs`, jobList, { kind: 'backup', state: 'done', limit: '1' }),
   ])
   const { nodes, version, started_at, changes, fleet } = overview
   const [backup] = backups?.items ?? []
+  const panels = [
+    disk && {
+      title: 'Disk',
+      path: '/admin/usage',
+      value: `${bytes(disk.free_bytes)} free`,
+      note: diskWords(disk, nowMs),
+    },
+    backups && {
+      title: 'Last backup',
+      path: '/admin/backups',
+      value: backup ? ago(backup.ended_at, nowMs) : 'none',
+      note: backup ? outcomeOf(backup) : 'The job for backups has not made one.',
+    },
+    { title: 'Nodes', path: '/admin/sites', value: onlineNodes(nodes), note: behind(nodes ?? []) },
+  ]
   return {
     isChanging: true,
     everySeconds: 5,
-    content: html`${alarms}<section aria-label="Status" class="figures">
-${disk && figure('Disk', '/admin/usage', `${bytes(disk.free_bytes)} free`, diskWords(disk, nowMs))}
-${backups && figure('Last backup', '/admin/backups', backup ? ago(backup.ended_at, nowMs) : 'none', backup ? outcomeOf(backup) : 'The job for backups has not made one.')}
-${figure('Nodes', '/admin/nodes', onlineNodes(nodes), behind(nodes ?? []))}
-</section>
-${charts({ traffic: traffic?.items, nowMs }, usage?.items ?? [])}
+    content: html`${alarms}${statPanels(
+      'Status',
+      panels.map((panel) => panel && statPanel(panel)),
+    )}
+${chartCards(traffic && downloadsCard(traffic.items, nowMs), history && savedCard(history))}
 <section><h2>Nodes</h2>${nodeTable(nodes, nowMs)}</section>
 ${jobs && html`<section><h2>Latest jobs</h2>${jobTable(jobs.items, nowMs)}</section>`}
 <p class="note">Cairn ${version}, running for ${since(nowMs - Date.parse(started_at))}. The log of the fleet ${fleet} has ${count(changes, 'change')}.</p>`,
@@ -63,10 +79,6 @@ ${jobs && html`<section><h2>Latest jobs</h2>${jobTable(jobs.items, nowMs)}</sect
 /** Seconds are left out, because they would make an open page update constantly. */
 function since(ms: number): string {
   return ms < 60_000 ? 'less than a minute' : duration(ms)
-}
-
-function figure(title: string, path: string, value: Content, note: Content): Html {
-  return html`<div><h2><a href="${path}">${title}</a></h2><p class="value">${value}</p><p class="note">${note}</p></div>`
 }
 
 function jobTable(jobs: readonly Job[], nowMs: number): Html {

@@ -27,6 +27,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { patientClock } from '../../../protocol/runtime/patient-clock.js'
 import { Slots } from '../../../protocol/runtime/slots.js'
 import { BandwidthLimits } from '../bandwidth-limits.js'
+import { FarBytes } from '../far-bytes.js'
 import type { ConnectedPeer } from '../mesh.js'
 import type { Neighbours } from '../neighbours.js'
 import { BundledRequests } from './bundles.js'
@@ -90,6 +91,7 @@ const SILENT_MS = 30_000
 const FOLLOW_LIMIT_BYTES = 268_435_456
 
 export class MeshSwarm implements Swarm {
+  readonly fromAfar: FarBytes
   readonly #mesh: Neighbours
   readonly #covers: (certificate: NodeCertificate, scope: string) => boolean
   readonly #clock: TimerClock
@@ -107,6 +109,7 @@ export class MeshSwarm implements Swarm {
     clock: TimerClock,
     limits = new BandwidthLimits({}, () => clock.now()),
   ) {
+    this.fromAfar = new FarBytes(mesh)
     this.#limits = limits
     this.#mesh = mesh
     this.#covers = covers
@@ -195,7 +198,7 @@ export class MeshSwarm implements Swarm {
         isRepeatable: true,
       })) {
         parts.push(part)
-        this.#received += part.length
+        this.#count(peer, part.length)
         unseen += part.length
         if (unseen < PROGRESS_BYTES) continue
         unseen = 0
@@ -223,9 +226,14 @@ export class MeshSwarm implements Swarm {
     const limit = bytes + BUNDLE_OVERHEAD_BYTES
     const options = { signal, limit, idleMs: PIECE_IDLE_MS, bulk: true, isRepeatable: true }
     for await (const blob of decodeBundle(this.#mesh.request(peer, 'bundle', encodeBundleAsk(ask), options))) {
-      this.#received += blob.bytes.length
+      this.#count(peer, blob.bytes.length)
       yield blob
     }
+  }
+
+  #count(peer: string, bytes: number): void {
+    this.#received += bytes
+    this.fromAfar.add(peer, bytes)
   }
 
   claim(peer: string, ask: SwarmAsk): void {

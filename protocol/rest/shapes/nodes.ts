@@ -43,7 +43,7 @@ export const nodeShape = z
         from_peers_bytes: z.number(),
       })
       .optional()
-      .meta({ description: 'Bytes of files since the node last started' }),
+      .meta({ description: 'Bytes of files since the node last started. Those of upstreams count as the primary’s' }),
     recent_traffic: z
       .object({
         since: time,
@@ -67,6 +67,11 @@ export const nodeShape = z
     region: z.string().nullable(),
     is_hub: z.boolean(),
     url: z.string().nullable(),
+    address: z
+      .string()
+      .nullable()
+      .default(null)
+      .meta({ description: 'The IP address that the last heartbeat came from' }),
     version: z.string().nullable(),
     // The console of a node may read these from an older primary.
     capability: z.number().nullable().default(null).meta({ description: 'A number that rises as nodes learn more' }),

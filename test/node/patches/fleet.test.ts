@@ -100,7 +100,8 @@ it('the sites of a region rebuild a new build from one patch, and a node’s pag
     nodeList.parse(await fleet.api('GET', '/api/v1/edge-nodes')).items.find(({ name }) => name === 'lisbon')
   await until(async () => (await node())?.recent_traffic?.rebuilt_bytes === second.length)
   const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
-  assert.match((await session.get(`/admin/nodes/${(await node())?.id}`)).text, /of files came as .* of patches/)
+  const path = `/admin/nodes/${(await node())?.id}`
+  await until(async () => /of files came as .* of patches/.test((await session.get(path)).text))
 })
 
 it('the first node that asks for an upstream’s new version gets a patch, also if no length is announced', async () => {

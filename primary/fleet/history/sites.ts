@@ -1,0 +1,74 @@
+/** Sums up each site for a period, and puts those that need attention first. */
+import type { z } from 'zod'
+import type { HistoryPeriod, siteShape, sitesShape } from '../../../protocol/rest/shapes/node-history.js'
+import { troubleOf } from '../../../protocol/rest/shapes/node-trouble.js'
+import { nodeJson } from '../nodes.endpoints.js'
+import { sumOf } from './counts.js'
+import { figuresOf } from './figures.js'
+import { type PeriodSpan, spanOf } from './periods.js'
+import { type HistoryParts, hasFullCache, type RosterNode, readRoster, silentSinceMs } from './roster.js'
+import { slownessOf } from './slowness.js'
+
+type Sites = z.output<typeof sitesShape>
+type Site = z.output<typeof siteShape>
+
+export async function sitesOf(parts: HistoryParts, period: HistoryPeriod): Promise<Sites> {
+  const nowMs = parts.nodeHistory.nowMs()
+  const span = spanOf(period, nowMs)
+  const roster = await readRoster(parts)
+  const counts = new Map((await parts.nodeHistory.counts.byNode(span)).map((one) => [one.node, one]))
+  const outages = new Map((await parts.nodeHistory.outages.byNode(span.sinceMs)).map((one) => [one.node, one]))
+
+  const sites = [...Map.groupBy(roster.values(), ({ site }) => site)].map(([site, there]): Site => {
+    const members = there.flatMap(({ member }) => member ?? [])
+    const figures = figuresOf(sumOf(there.map(({ node }) => counts.get(node))))
+    const lasting = members
+      .flatMap((member) => silentSinceMs(member) ?? [])
+      .map((fromMs) => ({ outages: 1, ms: Math.max(0, nowMs - Math.max(fromMs, span.sinceMs)) }))
+    const all = [...there.flatMap(({ node }) => outages.get(node) ?? []), ...lasting]
+    return {
+      site,
+      region: members.find(({ heartbeat }) => heartbeat?.region)?.heartbeat?.region ?? null,
+      nodes: members.length,
+      online: members.length - lasting.length,
+      troubles: members.flatMap((member) => {
+        const trouble = troubleOf(nodeJson(member))
+        return trouble === '' ? [] : [`The node ${member.name} ${trouble}`]
+      }),
+      slowness: members.length === 0 ? null : slownessOf(figures, hasFullCache(members)),
+      outages: all.reduce((sum, one) => sum + one.outages, 0),
+      outage_seconds: Math.round(all.reduce((sum, { ms }) => sum + ms, 0) / 1000),
+      figures,
+    }
+  })
+  return {
+    period,
+    since: new Date(span.sinceMs).toISOString(),
+    total: figuresOf(sumOf([...counts.values()])),
+    sites: sites.filter(({ nodes, figures }) => nodes > 0 || figures !== null).sort(byTrouble),
+    between: await betweenSites(parts, span, roster),
+  }
+}
+
+function byTrouble(a: Site, b: Site): number {
+  const rank = ({ nodes, online, troubles, slowness }: Site) =>
+    [nodes > 0 && online === 0, troubles.length > 0, slowness !== null, nodes > 0, true].indexOf(true)
+  const waitOf = ({ figures }: Site) => figures?.wait_p95_ms ?? -1
+  return rank(a) - rank(b) || waitOf(b) - waitOf(a) || (a.site < b.site ? -1 : 1)
+}
+
+async function betweenSites(
+  { nodeHistory, metadata }: HistoryParts,
+  span: PeriodSpan,
+  roster: ReadonlyMap<string, RosterNode>,
+): Promise<Sites['between']> {
+  const siteOfPeer = new Map(metadata.accessAll('node').map(({ id, peer }) => [peer, roster.get(id)?.site]))
+  const pairs = new Map<string, Sites['between'][number]>()
+  for (const { node, peer, bytes } of await nodeHistory.counts.bySender(span)) {
+    const [one, other] = [roster.get(node)?.site, siteOfPeer.get(peer)].sort()
+    if (one === undefined || other === undefined || one === other) continue
+    const key = JSON.stringify([one, other])
+    pairs.set(key, { sites: [one, other], bytes: bytes + (pairs.get(key)?.bytes ?? 0) })
+  }
+  return [...pairs.values()]
+}
