@@ -14,6 +14,7 @@ const DECLARER = join(root, 'deploy', 'declare.mjs')
 const COMPLETER = join(root, 'deploy', 'packaging', 'complete.mjs')
 const BUNDLER = join(root, 'node_modules', 'esbuild')
 const LOCK_FILE = join(root, 'package-lock.json')
+const INSTALL_STAMP = join(root, 'node_modules', '.cairn-lock')
 /** npm hands its settings on to the npm that a script starts. These flags undo the settings that would leave packages out. */
 const WHOLE_INSTALL = ['--global=false', '--location=project', '--dry-run=false', '--include=dev', '--include=optional']
 const SOURCES = ['protocol', 'primary', 'node', 'formats', 'admin', 'deploy', 'bench', 'test']
@@ -33,14 +34,15 @@ else {
 }
 
 async function install() {
-  const stamp = join(root, 'node_modules', '.cairn-lock')
-  // Not by Node version: native packages here have one binary for all versions, or one for each.
-  const lock = `${hash(readFileSync(LOCK_FILE))} ${process.platform}-${process.arch}`
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return
-  await installLocked()
-  writeFileSync(stamp, lock)
+  if (!existsSync(INSTALL_STAMP) || readFileSync(INSTALL_STAMP, 'utf8') !== wantedInstall()) await installLocked()
 }
 
+/** The version of Node does not count: native packages here have one binary for all versions, or one for each. */
+function wantedInstall() {
+  return `${hash(readFileSync(LOCK_FILE))} ${process.platform}-${process.arch}`
+}
+
+/** No dependency needs its install script, so what was installed for packing also serves `npm start`. */
 async function installLocked(...flags) {
   process.stderr.write('Installing dependencies from the lock file …\n')
   const npm = process.env.npm_execpath
@@ -48,6 +50,7 @@ async function installLocked(...flags) {
   const quietly = ['--no-audit', '--no-fund', '--loglevel=error']
   const status = await run(command, [...args, 'ci', ...WHOLE_INSTALL, ...flags, ...quietly])
   if (status !== 0) fail('The dependencies could not be installed; npm says why above.')
+  writeFileSync(INSTALL_STAMP, wantedInstall())
 }
 
 /** Ends with 0 only if there is a program afterwards. */

@@ -41,6 +41,8 @@ let example: string
 let files: string[]
 let manual: { inClone: string; fromGit: string }
 let machineSettings: string
+/** What packing and installing in a clone printed, and then Git's status and the first command in that clone. */
+let printed: { install: string; afterwards: string }
 
 before(async () => {
   dir = await mkdtemp(join(tmpdir(), 'cairn-package-'))
@@ -57,7 +59,10 @@ before(async () => {
 
   const clone = await freshClone()
   prefix = join(dir, 'global')
-  await paste(manual.inClone, clone, { npm_config_prefix: prefix, ...CAREFUL })
+  printed = {
+    install: await paste(manual.inClone, clone, { npm_config_prefix: prefix, ...CAREFUL }),
+    afterwards: await paste('git status --short && node deploy/start.mjs --version', clone),
+  }
   files = (await paste('tar -tzf cairn-*.tgz', clone)).split('\n').map((path) => path.replace('package/', ''))
   await rm(clone, { recursive: true })
   home = join(prefix, 'lib', 'node_modules', 'cairn')
@@ -65,6 +70,12 @@ before(async () => {
   example = join(home, 'deploy', 'formats', 'cran.js')
 })
 after(() => rm(dir, { recursive: true, force: true }))
+
+it('packing and installing print a few lines, no warning about scripts, and leave a clean clone that starts at once', () => {
+  assert.ok(printed.install.split('\n').length < 20, printed.install)
+  assert.doesNotMatch(printed.install, /allow-scripts/)
+  assert.equal(printed.afterwards, `${programVersion()}\n`)
+})
 
 it('a package that npm publishes to the installed program is installed through a node after the primary is killed', () =>
   publishAndInstall(program))
@@ -226,7 +237,8 @@ async function paste(lines: string, cwd: string, variables: Record<string, strin
     npm_config_update_notifier: 'false',
     ...variables,
   }
-  return (await run('sh', ['-ec', lines], { cwd, env })).stdout
+  const { stdout, stderr } = await run('sh', ['-ec', lines], { cwd, env })
+  return stdout + stderr
 }
 
 async function freshClone(): Promise<string> {
