@@ -310,7 +310,7 @@ describe('cairn prefetch and cairn ready', missing(NPM.client), () => {
     const { code, out, err } = await run([...args, '--json'], admin)
     const { holders, away } = JSON.parse(out)
     assert.deepEqual([code, holders.length, holders[0].percent, away], [6, 1, 100, ['node-2']])
-    assert.match(err, /^cairn: Not online: node-2/)
+    assert.match(JSON.parse(err).error, /^Not online: node-2/)
   })
 
   it('a ready node installs with the primary and the upstream stopped, and still reports that it is ready', async () => {

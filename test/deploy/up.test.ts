@@ -109,7 +109,7 @@ it('the first start sets everything up, and Ctrl-C stops everything', async () =
 
   const second = up()
   assert.equal(await second.ended, 6)
-  assert.match(second.said(), /^cairn: Cairn runs on .* already, as process \d+; end that first/)
+  assert.match(JSON.parse(second.said()).error, /^Cairn runs on .* already, as process \d+; end that first/)
 
   first.child.kill('SIGINT')
   // npm forwards the signal that the terminal has sent already.
@@ -199,8 +199,8 @@ it('a port in use is reported in one sentence, and nothing is started', async ()
     const started = up()
     assert.equal(await started.ended, 6)
     assert.equal(
-      started.said(),
-      `cairn: Port ${port + 1} is already in use; choose another with --port or CAIRN_PORT\n`,
+      JSON.parse(started.said()).error,
+      `Port ${port + 1} is already in use; choose another with --port or CAIRN_PORT`,
     )
     assert.equal(await pidOf('primary'), undefined)
   } finally {

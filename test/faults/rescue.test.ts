@@ -142,10 +142,10 @@ describe('a primary that burned down', () => {
     await writeFile(other, newRecoveryKey(Buffer.from(logKey, 'base64url')))
     const wrong = await rescue(other, [node(0)])
     assert.equal(wrong.code, 4)
-    assert.match(wrong.err, /^cairn: This is not the recovery key of this fleet: take .*\n$/)
+    assert.match(JSON.parse(wrong.err).error, /^This is not the recovery key of this fleet: take /)
     await writeFile(other, (await readFile(join(safe, 'recovery.key'), 'utf8')).slice(0, 60))
     const half = await rescue(other, [node(0)])
-    assert.match(half.err, /^cairn: That is no recovery key: take all of the line/)
+    assert.match(JSON.parse(half.err).error, /^That is no recovery key: take all of the line/)
   })
 
   it('comes back from two nodes, and the report names the one blob that nobody has', async () => {
