@@ -55,7 +55,10 @@ export interface FeatureConfiguration<Parts> {
   sections: (parts: Parts) => (ConfigurationSection | AttachedField)[]
   /** The tables that the handlers of these sections use. */
   tables?: readonly string[]
-  /** Makes the parts through which those handlers change something again, over the `metadata`, `ledger` and `pool` of a rehearsal. */
+  /**
+   * Makes the parts through which those handlers change something again, over the `metadata`, `ledger` and `pool` of a rehearsal. If the
+   * parts say `isConfined`, the handlers must ask no other machine.
+   */
   rehearse?: (parts: Parts) => object | Promise<object>
 }
 

@@ -147,7 +147,7 @@ export function jobJson(job: JobRecord): z.input<typeof jobShape> {
   }
 }
 
-function clockOf(minute: number): string {
+export function clockOf(minute: number): string {
   const two = (value: number) => String(value).padStart(2, '0')
   return `${two(Math.floor(minute / MINUTES_PER_HOUR))}:${two(minute % MINUTES_PER_HOUR)}`
 }

@@ -4,7 +4,12 @@ import type pg from 'pg'
 import { groupResource } from '../../protocol/rest/resources/group.js'
 import { switchedTo } from '../../protocol/rest/resources/measure.js'
 import { roleResource } from '../../protocol/rest/resources/role.js'
-import { type ConfigurationSection, type FieldValues, sectionOf } from '../../protocol/rest/resources/section.js'
+import {
+  type AttachedField,
+  type ConfigurationSection,
+  type FieldValues,
+  sectionOf,
+} from '../../protocol/rest/resources/section.js'
 import type { Ledger } from '../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../protocol/stores/metadata/metadata.js'
 import type { ProcessParts } from '../feature.js'
@@ -25,6 +30,7 @@ interface PeopleConfigurationParts extends ProcessParts, AccessControl {
   storage: { pool: pg.Pool }
   metadata: Metadata
   ledger: Ledger
+  isConfined?: boolean
 }
 
 /** The hashes of a rehearsal are thrown away, so they may be cheap. */
@@ -43,26 +49,35 @@ export async function rehearse(parts: PeopleConfigurationParts): Promise<object>
   const accounts = new PrimaryAccounts({ pool, metadata, ledger, declared, hashes, breached, key: new Uint8Array(32) })
   const { directory, sessions, projects } = accounts
   const federation = new Federation({ pool, directory, sessions, admission: (key) => providers.admission(key) })
-  const providers: IdentityProviders = parts.providers.over({ pool, federation })
+  const providers: IdentityProviders = parts.providers.over({ pool, federation }, !parts.isConfined)
   const trustRules = new TrustRules(pool)
   await providers.start()
   await trustRules.start()
   return { accounts, projects, federation, providers, trustRules }
 }
 
-export function sections(parts: PeopleConfigurationParts): ConfigurationSection[] {
-  const { accounts, metadata, providers } = parts
+export function sections(parts: PeopleConfigurationParts): (ConfigurationSection | AttachedField)[] {
+  const { metadata, providers } = parts
   return [
     { ...sectionOf(roleResource), exported: (role) => (role.is_built_in ? undefined : role), page: '/admin/roles' },
     {
       ...sectionOf(groupResource),
       exported: (group) => (group.created_at === null ? undefined : group),
-      whyKept: ({ name }) => (accounts.groups.get(String(name)).members.length > 0 ? 'It has members' : undefined),
+      whyKept: ({ name }) =>
+        metadata.accessAll('user').some(({ groups }) => groups.includes(String(name))) ? 'It has members' : undefined,
     },
     providerSection(providers),
     userSection(parts),
     ...projectSections(metadata),
-    grantSection(metadata),
+    {
+      ...grantSection(metadata),
+      completion: {
+        directive: 'complete_grants',
+        section: 'repositories',
+        field: 'repository',
+        alsoCompared: { repositories: ['is_public', 'project'], grants: ['is_exact'] },
+      },
+    },
     {
       name: 'trust_rules',
       noun: 'trust rule',
@@ -78,6 +93,11 @@ export function sections(parts: PeopleConfigurationParts): ConfigurationSection[
         return orphan && `The trust rule ${orphan.key} needs the account ${orphan.account}`
       },
       page: '/admin/trust-rules/{key}',
+    },
+    {
+      to: 'trust_rules',
+      name: 'has_lost_account',
+      valueIn: ({ account }) => !metadata.access('user', String(account)),
     },
   ]
 }

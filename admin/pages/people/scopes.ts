@@ -42,7 +42,7 @@ export function scopesIn(form: URLSearchParams): string[] {
 export function scopeWords(scopes: readonly string[]): string {
   if (scopes.includes('*')) return 'do everything that its owner may do'
   const actionsByPlace = new Map<string, string[]>()
-  for (const scope of scopes) {
+  for (const scope of scopes.filter((one) => one !== 'configuration')) {
     const [, action = '', place = '*'] = /^([^:]*)(?::(.*))?$/s.exec(scope) ?? []
     actionsByPlace.set(place, [...(actionsByPlace.get(place) ?? []), action])
   }
@@ -51,7 +51,8 @@ export function scopeWords(scopes: readonly string[]): string {
     const verbs = actions.includes('admin') ? 'do everything' : verbsOf(actions) || actions.join(', ')
     placesByVerbs.set(verbs, [...(placesByVerbs.get(verbs) ?? []), place === '*' ? 'all repositories' : place])
   }
-  return [...placesByVerbs].map(([verbs, places]) => `${verbs} in ${places.join(', ')}`).join('; ')
+  const rights = [...placesByVerbs].map(([verbs, places]) => `${verbs} in ${places.join(', ')}`)
+  return [...rights, ...(scopes.includes('configuration') ? ['read the configuration'] : [])].join('; ')
 }
 
 function chosenScopes(level: string, repositories: readonly string[]): string[] {

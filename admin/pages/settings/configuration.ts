@@ -19,8 +19,8 @@ export const configurationPages: readonly AdminPage[] = [
       )
       return {
         title: 'Configuration files',
-        content: html`<p class="note">These resources are described in files that <code>cairn apply</code> or the start of the primary has applied. Pruning removes only those that their file has made.</p>
-${table(['Resource', 'File', 'Owner', 'Made by the file'], rows, 'No file has been applied.')}
+        content: html`<p class="note">These resources are described in files that <code>cairn apply</code> or the start of the primary has applied. Pruning removes only those that their file has made or adopted.</p>
+${table(['Resource', 'File', 'Owner', 'Made or adopted'], rows, 'No file has been applied.')}
 ${pager('/admin/configuration', {}, { next }, query.get('after'))}`,
       }
     },

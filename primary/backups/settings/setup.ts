@@ -34,6 +34,8 @@ export interface BackupSetupParts extends PlaceTrialParts {
   nowMs: () => number
   /** Set in a rehearsal of `cairn apply`, whose `pool` is a copy: the real database. */
   rehearsalOf?: PlaceTrialParts['pool']
+  /** Set in a rehearsal that must not try the place. */
+  isConfined?: boolean
 }
 
 export class BackupSetup {
@@ -84,7 +86,8 @@ export class BackupSetup {
       const { secret_access_key: _, ...plain } = wanted
       const next = { ...plain, sealed_secret: this.#sealedFor(wanted), is_suspended: false }
       const [before, after] = [this.#inForce(this.#saved), this.#inForce(next)]
-      if (after) await tryPlace(after, { ...this.#parts, pool: this.#parts.rehearsalOf ?? pool })
+      if (after && !this.#parts.isConfined)
+        await tryPlace(after, { ...this.#parts, pool: this.#parts.rehearsalOf ?? pool })
       await writeSaved(pool, next)
       await this.load()
       // A new schedule begins with a backup by itself.

@@ -1,6 +1,7 @@
-/** Stages in configuration files. */
-import { type ConfigurationSection, sectionOf } from '../../../protocol/rest/resources/section.js'
+/** Stages in configuration files. A stage changes what its repositories accept, so differences show it on them, too. */
+import { type AttachedField, type ConfigurationSection, sectionOf } from '../../../protocol/rest/resources/section.js'
 import { stageResource } from '../../../protocol/rest/resources/stage.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { ReleaseContext, type ReleaseContextParts } from './context.js'
 import type { OpenReleases } from './open.js'
 import { Stages, type StagesParts } from './stages.js'
@@ -16,8 +17,12 @@ export async function rehearse(parts: StageConfigurationParts): Promise<object> 
   return { releases: { load: async () => ({ context }) } }
 }
 
-export function sections(): ConfigurationSection[] {
+export function sections({ metadata }: { metadata: Metadata }): (ConfigurationSection | AttachedField)[] {
+  const stageOf = (key: unknown) =>
+    metadata.accessAll('stage').find(({ repositories }) => repositories.includes(String(key)))
   return [
+    { to: 'repositories', name: 'stage', valueIn: ({ key }) => stageOf(key)?.id ?? null },
+    { to: 'repositories', name: 'sealed', valueIn: ({ key }) => stageOf(key)?.sealed === true },
     {
       ...sectionOf(stageResource),
       read: async (get) =>

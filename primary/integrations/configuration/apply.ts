@@ -1,13 +1,21 @@
 /** Applies a configuration: rehearses it, repeats the rehearsed calls at the registry, and records which file owns what. */
 import { isDeepStrictEqual } from 'node:util'
-import type { ConfigurationRequest, ConfigurationResult } from '../../../protocol/rest/shapes/configuration.js'
+import type {
+  ConfigurationChange,
+  ConfigurationRequest,
+  ConfigurationResult,
+} from '../../../protocol/rest/shapes/configuration.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { StoredResource } from './bound-section.js'
 import { type Claims, claimKey, type ResourceClaim } from './claims.js'
-import { type FileEntry, MOST_PROBLEMS, problemOf } from './entries.js'
+import { hasHappened } from './difference.js'
+import { type FileEntry, MOST_PROBLEMS, problemOf, type StoredState } from './entries.js'
 import { type Applicant, filledPath } from './operations.js'
+import { ABSENT } from './ownership.js'
 import { pair } from './pairing.js'
 import { ApplyPlan } from './plan.js'
+import type { ReportProgress } from './progress.js'
+import { isRestriction } from './removals.js'
 import { type ApplyTarget, liveTarget, readState, rehearsing, type TargetParts } from './target.js'
 import type { ResourceTask } from './tasks.js'
 import { checkOfUnchanged } from './unchanged.js'
@@ -22,35 +30,53 @@ interface ApplyRun {
   claims: Claims
 }
 
+export async function dryRun(
+  parts: ApplyParts,
+  request: ConfigurationRequest,
+  applicant: Applicant,
+): Promise<ConfigurationResult> {
+  const plan = await planOf(parts, request, applicant)
+  return resultOf(plan, plan.problems.length > 0 ? [] : changesOf(plan))
+}
+
 export async function apply(
   parts: ApplyParts,
   request: ConfigurationRequest,
   applicant: Applicant,
-  isDryRun: boolean,
+  report: ReportProgress = () => undefined,
 ): Promise<ConfigurationResult> {
   const { claims, life } = parts
-  const by = applicant.principal.name
-  const plan = new ApplyPlan(request, claims)
-  await rehearsing(parts, applicant, (copy) => plan.rehearse(copy, by))
-  if (plan.problems.length > 0) return resultOf(plan, new Set())
-  if (isDryRun) return resultOf(plan, new Set(plan.tasks))
-
-  // A client that goes away does not leave the work half done.
-  const target = await liveTarget(parts, { ...applicant, signal: life.ending }, plan.owner)
+  const plan = await planOf(parts, request, applicant)
+  if (plan.problems.length > 0) return resultOf(plan, [])
+  // A client that goes away leaves the work either undone or, from here on, finished.
+  applicant.signal.throwIfAborted()
+  report({ kind: 'planned', changes: changesOf(plan).length })
+  const target = await liveTarget(parts, { ...applicant, signal: life.ending }, plan.ownership.owner)
   const run = { plan, target, claims }
   // These claims come first, so that the file still owns what it made if the primary dies meanwhile.
   await claims.write(plan.tasks.flatMap((task) => (task.entry && !task.stored ? claimOf(run, task, task.entry) : [])))
-  const { begun, unfinished } = await repeatCalls(run, by)
-  await settleClaims(run, begun, unfinished)
-  return resultOf(plan, begun)
+  const { begun, unfinished } = await repeatCalls(run, applicant.principal.name, report)
+  const state = await readState(target)
+  await settleClaims(run, state, begun, unfinished)
+  if (unfinished.size === 0) return resultOf(plan, changesOf(plan))
+  const own = [...plan.changes].flatMap(([task, change]) => (begun.has(task) && !change.is_consequence ? change : []))
+  return resultOf(plan, [...own, ...changesOf(plan).filter((one) => one.is_consequence && hasHappened(one, state))])
+}
+
+async function planOf(parts: ApplyParts, request: ConfigurationRequest, applicant: Applicant): Promise<ApplyPlan> {
+  const plan = new ApplyPlan(request, parts.claims)
+  await rehearsing(parts, applicant, (copy) => plan.rehearse(copy, applicant.principal.name))
+  return plan
 }
 
 /** Stops at the first refusal, which means that the registry or another machine has changed since the rehearsal. */
 async function repeatCalls(
   { plan, target }: ApplyRun,
   by: string,
+  report: ReportProgress,
 ): Promise<Record<'begun' | 'unfinished', Set<ResourceTask>>> {
   const begun = new Set<ResourceTask>()
+  const lastCalls = new Map(plan.calls.map(({ task }, index) => [task, index]))
   for (const [index, { task, call }] of plan.calls.entries()) {
     const { section, name, entry, stored } = task
     try {
@@ -59,6 +85,8 @@ async function repeatCalls(
       if (why) throw new RegistryError('conflict', why)
       await target.operations.change(call, begun.has(task) ? undefined : checkOfUnchanged({ task, call }, live))
       begun.add(task)
+      const change = plan.changes.get(task)
+      if (change && lastCalls.get(task) === index) report({ kind: 'changed', change })
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
       const { message } = error
@@ -71,41 +99,64 @@ async function repeatCalls(
   return { begun, unfinished: new Set() }
 }
 
-async function settleClaims(run: ApplyRun, begun: Set<ResourceTask>, unfinished: Set<ResourceTask>): Promise<void> {
-  const { plan, target, claims } = run
-  const state = await readState(target)
+async function settleClaims(
+  run: ApplyRun,
+  state: StoredState,
+  begun: Set<ResourceTask>,
+  unfinished: Set<ResourceTask>,
+): Promise<void> {
+  const { plan, claims } = run
+  const { ownership } = plan
   const settled = new Map<StoredResource, ResourceClaim>()
-  const spared = new Set(plan.spared.map(({ section, stored }) => plan.claimOn(section, stored)))
+  const spared = new Set(plan.spared.map((task) => ownership.claimOn(task)))
   for (const [section, resources] of state)
     for (const stored of resources) {
-      const claim = plan.claimOn(section, stored)
-      const isOwn = plan.owns(section, stored)
+      const claim = ownership.claimOn({ section, stored })
+      const isOwn = ownership.owns({ section, stored })
       // A resource that the file only found is released when the file stops describing it, unless the next run must spare its denies.
       if (claim && (!isOwn || claim.isMade || spared.has(claim) || unfinished.size > 0))
-        settled.set(stored, { ...claim, instance: stored.instance, owner: isOwn ? plan.owner : claim.owner })
+        settled.set(stored, { ...claim, instance: stored.instance, owner: isOwn ? ownership.owner : claim.owner })
     }
   const tasks = plan.tasks.filter((task) => (task.stored ? !unfinished.has(task) : begun.has(task)))
   const entries = tasks.flatMap(({ entry }) => entry ?? [])
-  const results = pair(entries, state, (section, stored) => plan.owns(section, stored))
+  const results = pair(entries, state, (section, stored) => ownership.owns({ section, stored }))
   for (const task of tasks) {
     const stored = task.entry && results.get(task.entry)
-    if (task.entry && stored && plan.mayClaim(task)) settled.set(stored, claimOf(run, task, task.entry, stored))
+    if (task.entry && stored && ownership.otherOwnerOf(task) === undefined)
+      settled.set(stored, claimOf(run, task, task.entry, stored))
   }
   const known = await claims.all()
-  const keys = new Set([...settled.values()].map(claimKey))
+  const wanted = [...settled.values(), ...absencesOf(plan, known, unfinished.size === 0)]
+  const keys = new Set(wanted.map(claimKey))
   await claims.write(
-    [...settled.values()].filter((claim) => !isDeepStrictEqual(claim, known.get(claimKey(claim)))),
+    wanted.filter((claim) => !isDeepStrictEqual(claim, known.get(claimKey(claim)))),
     [...known].flatMap(([key, claim]) => (keys.has(key) ? [] : claim)),
   )
+}
+
+/** Records the denies and rules that files list as absent, so that the next run can tell one that somebody has made again. */
+function absencesOf(
+  { absent, ownership: { owner } }: ApplyPlan,
+  known: ReadonlyMap<string, ResourceClaim>,
+  isFinished: boolean,
+): ResourceClaim[] {
+  const kept = [...known.values()].filter((one) => one.instance === ABSENT && (one.owner !== owner || !isFinished))
+  const listed = isFinished ? absent.filter((entry) => isRestriction(entry.section, entry)) : []
+  const empty = { instance: ABSENT, owner, isMade: false, fields: [], fingerprints: {}, page: '' }
+  return [
+    ...kept,
+    ...listed.map(({ section, name, file }) => ({ section: section.declared.name, name, file, ...empty })),
+  ]
 }
 
 /** `result`: the resource after the task; undefined: it does not exist yet. */
 function claimOf(
   { plan, target, claims }: ApplyRun,
-  { section, name, stored }: ResourceTask,
+  task: ResourceTask,
   { file, values }: FileEntry,
   result?: StoredResource,
 ): ResourceClaim {
+  const { section, name, stored } = task
   const { declared } = section
   const fields = Object.keys(values)
   const secrets = fields.filter((field) => result && declared.fields?.[field]?.holds)
@@ -114,9 +165,9 @@ function claimOf(
     section: declared.name,
     name,
     instance: result?.instance ?? null,
-    owner: plan.owner,
+    owner: plan.ownership.owner,
     file,
-    isMade: stored ? plan.claimOn(section, stored)?.isMade === true : declared.remove !== undefined,
+    isMade: stored ? plan.adopts(task) || plan.ownership.claimOn(task)?.isMade === true : declared.remove !== undefined,
     fields,
     measures: Object.fromEntries(Object.entries(values).filter(([field]) => declared.measures?.[field])),
     fingerprints: Object.fromEntries(secrets.map((field) => [field, claims.fingerprint(name, String(values[field]))])),
@@ -125,11 +176,23 @@ function claimOf(
   }
 }
 
-function resultOf({ tasks, changes, notes, problems }: ApplyPlan, shown: Set<ResourceTask>): ConfigurationResult {
+/** In the order of the sections, with the consequences last. */
+function changesOf({ changes, consequences }: ApplyPlan): ConfigurationChange[] {
+  const all = [...changes.values(), ...consequences.map(({ change }) => change)]
+  return [...all.filter((one) => !one.is_consequence), ...all.filter((one) => one.is_consequence)]
+}
+
+function resultOf(
+  { tasks, changes, notes, problems, absent }: ApplyPlan,
+  shown: ConfigurationChange[],
+): ConfigurationResult {
   const more = { path: [], message: `Only the first ${MOST_PROBLEMS} problems are listed` }
+  const demanding = new Set(tasks.map(({ demandedBy }) => demandedBy))
   return {
-    changes: [...changes].flatMap(([task, change]) => (shown.has(task) ? change : [])),
-    unchanged: tasks.filter((task) => task.entry && !changes.has(task)).length,
+    changes: shown,
+    unchanged:
+      tasks.filter((task) => task.entry && !changes.has(task)).length +
+      absent.filter((entry) => !demanding.has(entry)).length,
     notes,
     problems: problems.length > MOST_PROBLEMS ? [...problems.slice(0, MOST_PROBLEMS), more] : problems,
   }

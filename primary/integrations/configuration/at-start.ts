@@ -28,8 +28,8 @@ export async function applyAtStart(parts: ApplyParts, path: string): Promise<str
   const { log } = parts
   const applicant = ownApplicant(parts)
   try {
-    const { request, locate } = await readConfiguration(path, { folder: '.', environment: process.env })
-    const result = await apply(parts, { ...request, prune: false, take_over: true, lift: false }, applicant, false)
+    const { request, locate } = await readConfiguration([path], { folder: '.', environment: process.env })
+    const result = await apply(parts, { ...request, prune: false, take_over: true, lift: false }, applicant)
     const { changes, unchanged, notes, problems } = result
     if (problems.length === 0)
       log.info({ path, changed: changes.length, unchanged, notes: notes.slice(0, 100) }, 'the configuration is applied')

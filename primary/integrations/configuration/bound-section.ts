@@ -10,6 +10,7 @@ import type {
 } from '../../../protocol/rest/resources/section.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Operations } from './operations.js'
+import { withStandIns } from './stand-ins.js'
 
 export interface StoredResource {
   name: string
@@ -23,12 +24,23 @@ const EMPTY_VALUES: readonly unknown[] = [null, false, [], '', 0, {}]
 export class BoundSection {
   readonly declared: ConfigurationSection
   readonly types: ReadonlyMap<string, z.ZodType>
+  /** The fields that files have, and those that follow from other resources. */
+  readonly comparedFields: readonly string[]
+  /** Its resources are read with stand-ins for their secrets. */
+  readonly isConfined: boolean
+  readonly #defaults = new Map<string, unknown>()
   readonly #fields: Readonly<Record<string, SectionField>>
   readonly #attached: readonly AttachedField[]
   readonly #operations: Operations
 
-  constructor(declared: ConfigurationSection, attached: readonly AttachedField[], operations: Operations) {
+  constructor(
+    declared: ConfigurationSection,
+    attached: readonly AttachedField[],
+    operations: Operations,
+    isConfined: boolean,
+  ) {
     this.declared = declared
+    this.isConfined = isConfined
     this.#attached = attached
     this.#operations = operations
     this.#fields = { ...declared.fields, ...Object.fromEntries(attached.map((one) => [one.name, fieldOf(one)])) }
@@ -42,6 +54,7 @@ export class BoundSection {
     for (const [name, { type }] of Object.entries(this.#fields))
       if (type) types.set(name, typeof type === 'string' ? z.strictObject(this.#shapeOf(type)).nullable() : type)
     this.types = new Map([...types].filter(([name, type]) => !omitted.includes(name) && !type.meta()?.deprecated))
+    this.comparedFields = [...new Set([...this.types.keys(), ...attached.map(({ name }) => name)])]
   }
 
   get isList(): boolean {
@@ -79,7 +92,8 @@ export class BoundSection {
   #storedOf(own: FieldValues): StoredResource {
     const values: Record<string, unknown> = asJson(own)
     for (const field of this.#attached) values[field.name] = asJson(field.valueIn(own))
-    return { name: this.nameOf(values), instance: String(own.id ?? own.created_at ?? ''), values }
+    const shown = this.isConfined ? withStandIns(this.declared, values, this.hiddenIn(values)) : values
+    return { name: this.nameOf(values), instance: String(own.id ?? own.created_at ?? ''), values: shown }
   }
 
   /** The value that a field returns to when a file stops naming it; undefined: it has none. */
@@ -87,7 +101,10 @@ export class BoundSection {
     const own = this.declared.defaults?.(stored) ?? {}
     if (field in own) return own[field]
     const type = this.types.get(field)
-    return type?.safeParse(undefined).data ?? EMPTY_VALUES.find((value) => type?.safeParse(value).success)
+    const isValid = (value: unknown) => type?.safeParse(value).success
+    if (!this.#defaults.has(field))
+      this.#defaults.set(field, type?.safeParse(undefined).data ?? EMPTY_VALUES.find(isValid))
+    return this.#defaults.get(field)
   }
 
   /** `changed`: the fields to send. Throws `invalid` for one that no operation changes. */
@@ -155,6 +172,7 @@ export function asJson<T>(value: T): T {
 }
 
 function fieldOf({ name, set, remove }: AttachedField): SectionField {
+  if (set === undefined) return {}
   return {
     type: set,
     calls: ({ [name]: body }) => [body === null ? { operation: remove ?? set } : { operation: set, body }],

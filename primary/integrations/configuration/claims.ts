@@ -10,7 +10,7 @@ export interface ResourceClaim {
   instance: string | null
   owner: string
   file: string
-  /** The owner created the resource, and did not only find it. */
+  /** The owner created or adopted the resource, and did not only find it. */
   isMade: boolean
   /** The fields that the file named. */
   fields: string[]

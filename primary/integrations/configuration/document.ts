@@ -1,5 +1,16 @@
 /** Parses the text of a configuration file, in YAML or JSON, and finds the line of a value. Errors never quote the text, which may hold a secret. */
-import { type Document, isMap, isNode, isScalar, isSeq, parseAllDocuments, stringify, visit } from 'yaml'
+import {
+  type Document,
+  type ErrorCode,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  parseAllDocuments,
+  stringify,
+  visit,
+  type YAMLError,
+} from 'yaml'
 import { placeOfRepeatedKey } from '../../../formats/text/yaml-document.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { parseBlockYaml } from './block-yaml.js'
@@ -12,6 +23,22 @@ export interface ParsedDocument {
 }
 
 const MOST_ALIASES = 100_000
+const INDENT = 'check the indentation. The fields of an entry begin in the same column, and so do the dashes of a list'
+const COLON =
+  'a text with ": " in it needs quotes. If this is a field, give it a line of its own, indented like its neighbours'
+const TAG = 'a text that begins with ! needs quotes. For a secret, write {env: NAME} or {file: PATH}'
+const EXPLANATIONS: Partial<Record<ErrorCode, string>> = {
+  BAD_INDENT: INDENT,
+  BAD_SCALAR_START: 'a text that begins with one of @ ` % , | > needs quotes, as in "@acme/*"',
+  BAD_DQ_ESCAPE: "a backslash in double quotes begins an escape. Use single quotes, as in 'C:\\backups'",
+  BLOCK_AS_IMPLICIT_KEY: COLON,
+  BLOCK_IN_FLOW: 'a comma is missing between brackets or braces, or a text with ": " in it needs quotes',
+  MULTILINE_IMPLICIT_KEY: `a field needs ": " after its name; otherwise ${INDENT}`,
+  TAB_AS_INDENT: 'a line is indented with a tab. Use spaces',
+  TAG_RESOLVE_FAILED: TAG,
+  BAD_ALIAS: 'a text that begins with * or & needs quotes',
+  UNEXPECTED_TOKEN: `something stands where nothing more can follow. Put a text with special characters in quotes, and ${INDENT}`,
+}
 
 /** Throws `invalid` with the file and the line. */
 export function parseDocuments(text: string, file: string): ParsedDocument[] {
@@ -43,7 +70,7 @@ function parseWithLines(text: string, file: string): ParsedDocument[] {
   const options = { uniqueKeys: false, merge: true, prettyErrors: false, logLevel: 'silent' } as const
   return parseAllDocuments(text, options).map((document) => {
     const [fault] = [...document.errors, ...document.warnings]
-    if (fault) throw invalid(fault.pos[0], fault.code.toLowerCase().replaceAll('_', ' '))
+    if (fault) throw invalid(fault.pos[0], explanationOf(fault))
     const anchors = new Map<string, unknown>()
     visit(document, {
       Alias(_key, { source, range }, around) {
@@ -66,6 +93,18 @@ function parseWithLines(text: string, file: string): ParsedDocument[] {
       throw invalid(document.range[0], 'its aliases cannot be merged, or repeat too much')
     }
   })
+}
+
+/** The parser's own sentences may quote the text, so they only choose among fixed ones. */
+function explanationOf({ code, message }: YAMLError): string {
+  if (/Missing closing .?quote/.test(message)) return 'a quote is not closed'
+  if (/end with a [\]}]/.test(message))
+    return 'a bracket or a brace is not closed, or its lines are not indented enough'
+  if (/Missing , /.test(message)) return 'a comma is missing between brackets or braces'
+  if (/Comments must be separated/.test(message)) return 'a comment needs a space before its #'
+  if (/keys need to be followed/.test(message)) return `a field needs ": " after its name; otherwise ${INDENT}`
+  if (code === 'MISSING_CHAR') return INDENT
+  return EXPLANATIONS[code] ?? `${code.toLowerCase().replaceAll('_', ' ')}. If this is a text, put it in quotes`
 }
 
 /** Texts such as `no` and `04:30` are quoted, which older readers of YAML would take for something else. */

@@ -5,7 +5,13 @@ import { unknownMentions } from './pairing.js'
 import { replacedAt, valueAt } from './references.js'
 import { type ApplyTarget, readState } from './target.js'
 
-export async function exportConfiguration(target: ApplyTarget): Promise<Record<string, unknown>> {
+const DEFAULT_OWNER = 'registry'
+
+/** `owners`: the names that are in use. Two files with one owner would prune each other, so the export gets another one. */
+export async function exportConfiguration(
+  target: ApplyTarget,
+  owners: ReadonlySet<string>,
+): Promise<Record<string, unknown>> {
   const state = new Map(await readState(target))
   for (const [section, resources] of state) {
     const { exported = (values: FieldValues) => values } = section.declared
@@ -20,7 +26,9 @@ export async function exportConfiguration(target: ApplyTarget): Promise<Record<s
   }
   const unknownIn = unknownMentions(state)
   const variables = new Set<string>()
-  const document: Record<string, unknown> = {}
+  let owner = DEFAULT_OWNER
+  for (let number = 2; owners.has(owner); number++) owner = `${DEFAULT_OWNER}-${number}`
+  const document: Record<string, unknown> = { owner, adopt: true }
   for (const [section, resources] of state) {
     const entries = resources.map(({ values }) => ({
       ...entryOf(section, values, variables),

@@ -1,7 +1,8 @@
-/** Reads a configuration file, or a folder of them, with the values of its references. The command and the start of a primary use it; REST never does. */
+/** Reads configuration files, folders of them, or standard input, with the values of its references. The command and the start of a primary use it; REST never does. */
 import { createReadStream } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
-import { basename, dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+import { Readable } from 'node:stream'
 import {
   type ConfigurationProblem,
   type ConfigurationRequest,
@@ -12,6 +13,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 import { type ParsedDocument, parseDocuments } from './document.js'
 import { referenceKey, referencesIn, valueAt } from './references.js'
+import { SEVERAL_PATHS, STANDARD_INPUT } from './source.js'
 
 export interface ConfigurationFiles {
   request: Pick<ConfigurationRequest, 'source' | 'documents' | 'references'>
@@ -22,19 +24,31 @@ export interface ConfigurationFiles {
 interface FileSurroundings {
   folder: string
   environment: Readonly<Record<string, string | undefined>>
+  /** What the path `-` stands for. */
+  input?: AsyncIterable<Uint8Array | string>
+}
+
+interface ReadDocument extends ParsedDocument {
+  path: string
+  /** The file's name within the path that was given. */
+  file: string
+  /** The file's name in problems. */
+  shown: string
 }
 
 /** Throws `invalid` for what cannot be read. A reference that is not set is left for the primary to judge. */
 export async function readConfiguration(
-  given: string,
-  { folder, environment }: FileSurroundings,
+  paths: readonly string[],
+  surroundings: FileSurroundings,
 ): Promise<ConfigurationFiles> {
-  const source = resolve(folder, given)
-  const shown = (path: string) => join(given, relative(source, path))
-  const parsed: (ParsedDocument & { path: string })[] = []
-  for (const path of await filesAt(source, new Set()).catch(unreadable(given))) {
-    const text = await readText(path).catch(unreadable(shown(path)))
-    for (const document of parseDocuments(text, shown(path))) parsed.push({ ...document, path })
+  const { folder, environment } = surroundings
+  const parsed: ReadDocument[] = []
+  for (const given of new Set(paths)) {
+    const known = new Set(parsed.map(({ path }) => path))
+    const documents = await documentsAt(given, surroundings)
+    // With pruning, an empty file or mount would remove everything.
+    if (documents.every(({ content }) => content === null)) throw holdsNothing(given)
+    for (const document of documents) if (!known.has(document.path)) parsed.push(document)
   }
 
   const references: Record<string, string> = {}
@@ -52,16 +66,49 @@ export async function readConfiguration(
     }
 
   const own = parsed.filter(({ path, content }) => content !== null && !(referenceKey({ file: path }) in references))
-  // With pruning, an empty file or mount would remove everything.
-  if (own.length === 0) throw new RegistryError('invalid', `${given} holds no configuration`)
-  const documents = own.map(({ path, content }) => ({ file: relative(source, path) || basename(path), content }))
+  const [first = '', ...others] = new Set(paths)
+  if (own.length === 0) throw holdsNothing(first)
+  const sources = [first, ...others].map((given) => (given === '-' ? STANDARD_INPUT : resolve(folder, given)))
+  const source = others.length === 0 ? (sources[0] ?? '') : SEVERAL_PATHS + commonFolderOf(sources)
+  const whole = others.length === 0 ? `${nameOf(first)}: ` : ''
   return {
-    request: { source, documents, references },
+    request: { source, documents: own.map(({ file, content }) => ({ file, content })), references },
     locate: ({ document = -1, path, message }) => {
       const found = own[document]
-      return `${found ? `${shown(found.path)}:${found.lineOf(path)}` : given}: ${message}`
+      return `${found ? `${found.shown}:${found.lineOf(path)}: ` : whole}${message}`
     },
   }
+}
+
+async function documentsAt(given: string, { folder, input }: FileSurroundings): Promise<ReadDocument[]> {
+  if (given === '-' && input) {
+    const shown = nameOf(given)
+    const text = await textOf(Readable.from(input).map((chunk) => Buffer.from(chunk))).catch(unreadable(shown))
+    // The references of piped files are relative to the working directory.
+    return parseDocuments(text, shown).map((one) => ({ ...one, path: resolve(folder, given), file: shown, shown }))
+  }
+  const source = resolve(folder, given)
+  const documents: ReadDocument[] = []
+  for (const path of await filesAt(source, new Set()).catch(unreadable(given))) {
+    const [file, shown] = [relative(source, path) || basename(path), join(given, relative(source, path))]
+    const text = await readText(path).catch(unreadable(shown))
+    for (const document of parseDocuments(text, shown)) documents.push({ ...document, path, file, shown })
+  }
+  return documents
+}
+
+function nameOf(given: string): string {
+  return given === '-' ? 'standard input' : given
+}
+
+function holdsNothing(given: string): RegistryError {
+  return new RegistryError('invalid', `${nameOf(given)} holds no configuration`)
+}
+
+function commonFolderOf(paths: readonly string[]): string {
+  let common = dirname(paths[0] ?? '')
+  while (common !== dirname(common) && !paths.every((path) => path.startsWith(common + sep))) common = dirname(common)
+  return common
 }
 
 /** Follows links and skips hidden names, so that each file of a mounted ConfigMap is found once, and not again below `..data`. */
@@ -77,8 +124,12 @@ async function filesAt(path: string, seen: Set<string>): Promise<string[]> {
   return files
 }
 
-async function readText(path: string): Promise<string> {
-  return decodeSavedText(await collect(createReadStream(path), MOST_CONFIGURATION_BYTES), 'it')
+function readText(path: string): Promise<string> {
+  return textOf(createReadStream(path))
+}
+
+async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  return decodeSavedText(await collect(chunks, MOST_CONFIGURATION_BYTES), 'it')
 }
 
 function unreadable(name: string): (cause: Error) => never {

@@ -1,5 +1,6 @@
 /** Finds the stored resource that each entry describes, and the names that lead nowhere. */
 import type { FieldValues } from '../../../protocol/rest/resources/section.js'
+import { nearest } from '../../../protocol/runtime/nearest.js'
 import { type BoundSection, isSameValue, type StoredResource } from './bound-section.js'
 import type { FileEntry, StoredState } from './entries.js'
 
@@ -29,8 +30,16 @@ export function pair(
   return pairs
 }
 
-/** Returns a function that lists the titles of what a resource mentions and the state lacks. Patterns need not match anything. */
-export function unknownMentions(state: StoredState): (section: BoundSection, resource: FieldValues) => string[] {
+interface UnknownMention {
+  title: string
+  /** Searches for a similar name that exists. */
+  meant: () => string | undefined
+}
+
+/** Returns a function that lists what a resource mentions and the state lacks. Patterns need not match anything. */
+export function unknownMentions(
+  state: StoredState,
+): (section: BoundSection, resource: FieldValues) => UnknownMention[] {
   const known = new Map(
     [...state].map(([section, all]) => [
       section.declared.name,
@@ -41,7 +50,7 @@ export function unknownMentions(state: StoredState): (section: BoundSection, res
     (declared.mentions?.(resource) ?? []).flatMap(([within, name]) => {
       const other = known.get(within)
       const isUnknown = typeof name === 'string' && !name.includes('*') && other?.names.has(name) === false
-      return isUnknown ? other.section.title(name) : []
+      return isUnknown ? { title: other.section.title(name), meant: () => nearest(name, [...other.names]) } : []
     })
 }
 

@@ -8,89 +8,117 @@ import type {
 } from '../../../protocol/rest/shapes/configuration.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
-import { type BoundSection, isSameValue, type StoredResource } from './bound-section.js'
-import { type Claims, claimOn, type ResourceClaim } from './claims.js'
-import { differenceOf } from './difference.js'
-import { FileEntries, type FileEntry, problemOf, type StoredState, spelledSecrets } from './entries.js'
+import { isSameValue, type StoredResource } from './bound-section.js'
+import type { Claims } from './claims.js'
+import { type Consequence, StateDifference } from './difference.js'
+import { FileEntries, type FileEntry, MOST_PROBLEMS, problemOf, type StoredState, spelledSecrets } from './entries.js'
+import { belongsTo, Ownership } from './ownership.js'
 import { pair, unknownMentions } from './pairing.js'
+import { Removals } from './removals.js'
 import { type ApplyTarget, readState } from './target.js'
-import { namedAmong, type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
+import { isPruning, type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
+
+const MOST_NAMED = 10
 
 export class ApplyPlan {
-  owner: string
+  ownership: Ownership
   readonly problems: ConfigurationProblem[] = []
   readonly notes: string[] = []
   /** One for each entry, followed by the removals. */
   readonly tasks: ResourceTask[] = []
   readonly changes = new Map<ResourceTask, ConfigurationChange>()
+  consequences: Consequence[] = []
   calls: RehearsedCall[] = []
   /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
+  absent: readonly FileEntry[] = []
   readonly #request: ConfigurationRequest
   readonly #claims: Claims
-  #claimed: ReadonlyMap<string, ResourceClaim> = new Map()
 
   constructor(request: ConfigurationRequest, claims: Claims) {
-    this.owner = request.source
+    this.ownership = new Ownership(request, new Map())
     this.#request = request
     this.#claims = claims
   }
 
-  /** The claim from before this plan. */
-  claimOn({ declared }: BoundSection, stored: StoredResource | undefined): ResourceClaim | undefined {
-    return stored && claimOn(this.#claimed, declared.name, stored)
-  }
-
-  /** Files that begin to name their owner keep what they owned under their path. */
-  owns(section: BoundSection, stored: StoredResource | undefined): boolean {
-    const owner = this.claimOn(section, stored)?.owner
-    return owner === this.owner || owner === this.#request.source
-  }
-
-  mayClaim({ section, stored }: ResourceTask): boolean {
-    return this.#request.take_over || !this.claimOn(section, stored) || this.owns(section, stored)
-  }
-
   async rehearse(target: ApplyTarget, by: string): Promise<void> {
-    this.#claimed = await this.#claims.all()
+    const { notes, problems } = this
+    const claimed = await this.#claims.all()
     const before = await readState(target)
     const entries = new FileEntries(this.#request, before)
     await entries.read()
-    this.problems.push(...entries.problems)
-    if (this.problems.length > 0) return
-    this.owner = entries.head.owner ?? this.owner
+    problems.push(...entries.problems)
+    if (problems.length > 0) return
+    const ownership = new Ownership(this.#request, claimed, entries.head.owner)
+    this.ownership = ownership
+    this.absent = entries.absent
 
-    const pairs = pair(entries.all, before, (section, stored) => this.owns(section, stored))
+    const prunes = this.#request.prune || entries.head.prune === true
+    const removals = new Removals({ entries, ownership, prunes, lifts: this.#request.lift, notes, problems })
+    const pairs = pair(entries.all, before, (section, stored) => ownership.owns({ section, stored }))
     for (const section of target.sections)
       for (const entry of entries.all.filter((one) => one.section === section)) {
-        await this.#addEntry(entry, pairs.get(entry))
+        await this.#addEntry(entry, pairs.get(entry), removals)
         if (pace.isDue) await pace.rest()
       }
-    this.#addRemovals(before, new Set(pairs.values()), this.#request.prune || entries.head.prune === true)
+    removals.plan(before, new Set(pairs.values()))
+    for (const task of removals.tasks) this.tasks.push(task)
+    this.spared = removals.spared
 
     const faults = await faultsIn(target, [])
-    const journal = await runTasks(this.tasks, this.spared, target.operations, by)
-    for (const { section, name, entry, refusal } of this.tasks)
-      if (refusal && entry) this.problems.push(problemOf(entry, refusal, fieldMeantBy(refusal, entry)))
-      else if (refusal) this.notes.push(`The ${section.title(name)} is kept: ${refusal}`)
-    if (this.problems.length > 0) return
+    let unpruned = before
+    const journal = await runTasks(this.tasks, this.spared, target.operations, by, async () => {
+      unpruned = await readState(target)
+    })
+    this.#reportRefusals()
+    if (problems.length > 0) return
 
-    const after = journal.length === 0 ? before : await readState(target)
-    await this.#compare(after, new Set(journal.map(({ task }) => task)))
-    this.#refuseLosses(before, after)
-    for (const fault of await faultsIn(target, entries.all))
-      if (!faults.some(({ message }) => message === fault.message)) this.problems.push(fault)
-    this.calls = journal.filter(({ task }) => this.changes.has(task))
+    const untried = this.tasks.filter(({ isUntried }) => isUntried)
+    const after = withUntried(journal.length === 0 ? before : await readState(target), untried)
+    const difference = new StateDifference(before, after, this.tasks)
+    await this.#compare(difference, after, new Set([...journal.map(({ task }) => task), ...untried]))
+    this.consequences = difference.consequences()
+    this.#checkConsequences(unpruned)
+    removals.checkCompleteness(
+      after,
+      new Set([...difference.results].flatMap(([{ entry }, one]) => (entry ? one : []))),
+    )
+    const tried = entries.all.filter((entry) => !untried.some((task) => task.entry === entry))
+    for (const fault of await faultsIn(target, tried))
+      if (!faults.some(({ message }) => message === fault.message)) problems.push(fault)
+    this.#noteLimits(entries.uncompared)
+
+    // A consequence does not tell which call has caused it, so then even those without a change of their own are repeated.
+    const hasConsequences = this.consequences.length > 0 || this.changes.values().some((one) => one.is_consequence)
+    this.calls = journal.filter(({ task }) => hasConsequences || this.changes.has(task))
   }
 
-  async #addEntry(entry: FileEntry, stored: StoredResource | undefined): Promise<void> {
-    const { section, name } = entry
+  /** Whether the task adopts a resource that existed before, so that pruning may remove it later. */
+  adopts(task: ResourceTask): boolean {
+    const { section, entry, stored } = task
+    if (!entry?.adopts || !stored || !section.declared.remove) return false
+    return this.ownership.otherOwnerOf(task) === undefined && !this.ownership.claimOn(task)?.isMade
+  }
+
+  async #addEntry(entry: FileEntry, stored: StoredResource | undefined, removals: Removals): Promise<void> {
+    const { section, name, completes } = entry
+    this.ownership.noteDescribed({ section, stored })
+    const owner = completes && this.ownership.otherOwnerOf({ section, stored })
+    if (owner !== undefined)
+      this.problems.push(
+        problemOf(
+          entry,
+          `Only its owner can declare its ${completes?.declared.name} complete, and it ${belongsTo(owner)}`,
+        ),
+      )
     if (!stored && !section.declared.create) {
       this.notes.push(`The ${section.title(name)} is skipped: it does not exist, and a file cannot create it`)
       return
     }
     try {
-      const changed = stored ? await this.#changedFields(entry, stored) : entry.values
+      const completed = completes ?? (stored && removals.completerOf(section, stored)?.completes)
+      const implied = completed?.declared.completion?.alsoCompared[section.declared.name] ?? []
+      const changed = stored ? await this.#changedFields(entry, stored, implied) : entry.values
       const fields = Object.keys(changed)
       const unset = entry.unset.find(({ path }) => fields.includes(String(path[0])))
       if (unset) throw new RegistryError('invalid', `${unset.sentence}, and this change needs it`)
@@ -102,17 +130,20 @@ export class ApplyPlan {
     }
   }
 
-  /** A field that the file has never named stays as it is. One that it has stopped naming returns to its default. */
-  async #changedFields(entry: FileEntry, stored: StoredResource): Promise<FieldValues> {
+  /** A field that the file has never named stays as it is. One that it has stopped naming returns to its default, like the `implied` ones. */
+  async #changedFields(entry: FileEntry, stored: StoredResource, implied: readonly string[]): Promise<FieldValues> {
     const { section, name, values, unset } = entry
-    const claim = this.claimOn(section, stored)
-    const named = claim && this.owns(section, stored) ? claim.fields : []
-    const dropped = named.filter((field) => !(field in values) && section.types.has(field))
+    const claim = this.ownership.claimOn({ section, stored })
+    const named = claim && this.ownership.owns({ section, stored }) ? claim.fields : []
+    const dropped = [...named, ...implied.filter((field) => field in stored.values)].filter(
+      (field) => !(field in values) && section.types.has(field),
+    )
     const defaults = dropped.map((field): [string, unknown] => [field, section.defaultOf(field, stored.values)])
     const changed: Record<string, unknown> = {}
     for (const [field, wanted] of [...Object.entries(values), ...defaults]) {
       const value = await this.#sparingMeasures(entry, stored, field, wanted)
       const holds = section.declared.fields?.[field]?.holds
+      if (holds && section.isConfined) continue
       const isSame =
         holds && typeof value === 'string'
           ? claim?.fingerprints[field] === this.#claims.fingerprint(name, value) || (await holds(stored.values, value))
@@ -132,7 +163,8 @@ export class ApplyPlan {
   ): Promise<unknown> {
     const measure = this.#request.lift ? undefined : section.declared.measures?.[field]
     if (!measure) return wanted
-    const recorded = this.owns(section, stored) ? this.claimOn(section, stored)?.measures : undefined
+    const { ownership } = this
+    const recorded = ownership.owns({ section, stored }) ? ownership.claimOn({ section, stored })?.measures : undefined
     const applied = recorded && { value: recorded[field] }
     const kept = await measure(field, { wanted, stored: stored.values[field], applied }, stored.values)
     if (!kept) return wanted
@@ -142,72 +174,96 @@ export class ApplyPlan {
     return kept.value
   }
 
-  #addRemovals(before: StoredState, described: ReadonlySet<StoredResource>, prunes: boolean): void {
-    const dropped: Record<'made' | 'found', ResourceTask[]> = { made: [], found: [] }
-    for (const [section, resources] of [...before].reverse())
-      for (const stored of section.declared.remove ? resources : []) {
-        if (described.has(stored) || !this.owns(section, stored)) continue
-        const removal = removalOf(section, stored)
-        const stays = (why: string) =>
-          this.notes.push(`The ${section.title(stored.name)} is no longer described, ${why}`)
-        const isMade = this.claimOn(section, stored)?.isMade
-        dropped[isMade ? 'made' : 'found'].push(removal)
-        if (!isMade) stays('and stays because the file did not make it')
-        else if (!prunes) stays('and stays until it is pruned')
-        else this.tasks.push(removal)
+  #reportRefusals(): void {
+    for (const { section, name, entry, demandedBy, refusal } of this.tasks) {
+      if (!refusal) continue
+      if (entry) this.problems.push(problemOf(entry, refusal, fieldMeantBy(refusal, entry)))
+      else if (!demandedBy) this.notes.push(`The ${section.title(name)} is kept: ${refusal}`)
+      else {
+        const subject = demandedBy.section === section ? 'It' : `The ${section.title(name)}`
+        this.problems.push(problemOf(demandedBy, `${subject} cannot be removed: ${refusal}`))
       }
-    if (this.#request.lift) return
-    const foreign = [...before].flatMap(([section, resources]) =>
-      resources
-        .filter((stored) => !described.has(stored) && !this.owns(section, stored))
-        .map((stored) => ({ section, stored, name: stored.name })),
-    )
-    this.spared = [
-      ...namedAmong(dropped.found, dropped.made, 'restricts'),
-      ...namedAmong(foreign, dropped.made, 'protects').map(({ section, stored }) => removalOf(section, stored)),
-    ]
+    }
   }
 
-  async #compare(after: StoredState, called: ReadonlySet<ResourceTask>): Promise<void> {
-    const entries = this.tasks.flatMap(({ entry }) => entry ?? [])
-    const results = pair(entries, after, (section, stored) => this.owns(section, stored))
+  async #compare(difference: StateDifference, after: StoredState, called: ReadonlySet<ResourceTask>): Promise<void> {
     const unknownIn = unknownMentions(after)
     for (const task of this.tasks) {
       if (pace.isDue) await pace.rest()
-      const { section, entry, stored } = task
-      const result = entry && results.get(entry)
-      const change = called.has(task) ? differenceOf(task, result?.values) : undefined
-      if (change) this.changes.set(task, change)
+      if (this.problems.length > MOST_PROBLEMS) return
+      const { section, entry, demandedBy } = task
+      const result = difference.results.get(task)
+      const change = called.size === 0 ? undefined : difference.changeOf(task)
+      if (change) this.changes.set(task, called.has(task) ? change : { ...change, is_consequence: true })
+      if (demandedBy && result) this.problems.push(problemOf(demandedBy, 'It would still exist, because it is in use'))
       if (!entry) continue
-      const refuse = (sentence: string) => this.problems.push(problemOf(entry, sentence, fieldMeantBy(sentence, entry)))
+      const refuse = (sentence: string, advice = '') =>
+        this.problems.push(problemOf(entry, sentence + advice, fieldMeantBy(sentence, entry)))
       if (result) this.problems.push(...spelledSecrets(entry, result.values))
-      else refuse('It would not exist afterwards: it repeats another entry, or needs something that is pruned')
-      for (const title of entry.acceptsUnknown ? [] : unknownIn(section, entry.values))
-        refuse(`There is no ${title}. If it comes later, add "unknown: accept"`)
-      if (change && !this.mayClaim(task))
-        refuse(`It belongs to ${this.claimOn(section, stored)?.owner}. Change it there, or apply with --take-over`)
+      else refuse('It would not exist afterwards: it repeats another entry, or needs something that is removed')
+      for (const { title, meant } of entry.acceptsUnknown ? [] : unknownIn(section, entry.values)) {
+        const similar = meant()
+        const suggestion = similar === undefined ? '' : ` Did you mean ${similar}?`
+        refuse(`There is no ${title}`, `.${suggestion} If it comes later, add "unknown: accept"`)
+      }
+      const owner = change && this.ownership.otherOwnerOf(task)
+      if (owner !== undefined) refuse(`It ${belongsTo(owner)}`)
     }
   }
 
-  /** Handlers remove what depends on a resource, such as the grants of a user. Pruning must not reach that far. */
-  #refuseLosses(before: StoredState, after: StoredState): void {
-    if (this.tasks.every(({ entry }) => entry)) return
-    const planned = new Set(this.tasks.map(({ stored }) => stored))
-    for (const [section, resources] of before) {
-      const { exported = (values: FieldValues) => values } = section.declared
-      const left = new Set(after.get(section)?.map(({ name }) => name))
-      for (const { name } of resources.filter(
-        (one) => !left.has(one.name) && !planned.has(one) && exported(one.values),
-      )) {
-        const message = `Pruning would also remove the ${section.title(name)}, which ${this.owner} did not make. Remove that first`
-        this.problems.push({ path: [], message })
+  /**
+   * A consequence must not reach the resource of another owner. Pruning, which names nothing, must not even take along what has no owner, such
+   * as a grant that somebody gave to a pruned user. `unpruned`: the state after the removals that the files demand.
+   */
+  #checkConsequences(unpruned: StoredState): void {
+    const prunes = this.tasks.some(isPruning)
+    for (const consequence of this.consequences) {
+      const { section, stored, change } = consequence
+      const title = section.title(change.name)
+      const owner = this.ownership.otherOwnerOf(consequence)
+      const isSame = ({ name, instance }: StoredResource) => name === stored?.name && instance === stored.instance
+      const refuse = (message: string) => this.problems.push({ path: [], message })
+      if (prunes && change.action === 'remove' && unpruned.get(section)?.some(isSame))
+        refuse(`Pruning would also remove the ${title}, which ${this.ownership.owner} did not make. Remove that first`)
+      else if (owner !== undefined) {
+        const fields = change.fields.map(({ field }) => field).join(', ')
+        const what = change.action === 'remove' ? 'remove' : `change ${fields} of`
+        refuse(`Applying would also ${what} the ${title}, which ${belongsTo(owner)}`)
       }
     }
   }
+
+  /** Adds the notes on what the difference does not show. */
+  #noteLimits(uncompared: readonly string[]): void {
+    const adopted = this.tasks.filter((task) => this.adopts(task)).map(({ section, name }) => section.title(name))
+    if (adopted.length > 0) this.notes.push(`The files adopt these, so pruning may remove them later: ${some(adopted)}`)
+    const foreign = this.tasks.flatMap((task) => {
+      const owner = task.entry?.adopts ? this.ownership.otherOwnerOf(task) : undefined
+      return owner === undefined ? [] : `${task.section.title(task.name)} (${owner})`
+    })
+    if (foreign.length > 0)
+      this.notes.push(`These have other owners, so only --take-over would adopt them: ${some(foreign)}`)
+    if (uncompared.length > 0)
+      this.notes.push(`This token cannot compare secrets, so a change of these is not shown: ${some(uncompared)}`)
+    for (const { section, name } of this.tasks.filter(({ isUntried }) => isUntried))
+      this.notes.push(`The ${section.title(name)} was not checked, because this token cannot have it fetched`)
+  }
 }
 
-function removalOf(section: BoundSection, stored: StoredResource): ResourceTask {
-  return { section, name: stored.name, entry: undefined, stored, fields: [], calls: section.removalOf(stored.values) }
+function some(names: readonly string[]): string {
+  const more = names.length - MOST_NAMED
+  return `${names.slice(0, MOST_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+/** Assumes that the tasks which were not tried would do what their entries say. */
+function withUntried(state: StoredState, untried: readonly ResourceTask[]): StoredState {
+  const assumed = new Map(state)
+  for (const { section, name, entry, stored } of untried) {
+    const others = assumed.get(section)?.filter((one) => one.name !== name) ?? []
+    const values = { ...stored?.values, ...entry?.values }
+    assumed.set(section, [...others, { name, instance: stored?.instance ?? '', values }])
+  }
+  return assumed
 }
 
 async function faultsIn({ sections }: ApplyTarget, entries: readonly FileEntry[]): Promise<ConfigurationProblem[]> {

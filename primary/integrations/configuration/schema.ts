@@ -3,15 +3,21 @@ import { z } from 'zod'
 import { isFieldValues } from '../../../protocol/rest/resources/section.js'
 import { configurationHead } from '../../../protocol/rest/shapes/configuration.js'
 import type { BoundSection } from './bound-section.js'
+import { directivesOf } from './directives.js'
 import { referenceShape } from './references.js'
+import { isSize, synonymsOf } from './spelling.js'
 
 const OPTIONS = { io: 'input', target: 'draft-7' } as const
-const unknown = z.literal('accept').optional().meta({ description: 'The entry may name what does not exist yet' })
+const size = z.string().meta({ description: 'A size, such as 10GiB' })
 
 export function configurationSchema(sections: readonly BoundSection[]): Record<string, unknown> {
-  const shapes = sections.map(({ declared, types, isList }) => {
-    const fields = [...types].map(([name, type]) => [name, declared.key.includes(name) ? type : type.optional()])
-    const entry = z.strictObject({ ...Object.fromEntries(fields), ...(declared.mentions && { unknown }) })
+  const shapes = sections.map((section) => {
+    const { declared, types, isList } = section
+    const fields = new Map([...types].map(([name, type]) => [name, isSize(name) ? type.or(size) : type]))
+    for (const [word, name] of synonymsOf(section)) fields.set(word, fields.get(name) ?? z.never())
+    for (const [word, { type }] of directivesOf(section, sections)) fields.set(word, type)
+    const shape = [...fields].map(([name, type]) => [name, declared.key.includes(name) ? type : type.optional()])
+    const entry = z.strictObject(Object.fromEntries(shape))
     return [declared.name, (isList ? z.array(entry) : entry).nullish()]
   })
   const whole = z.strictObject({ ...configurationHead.shape, ...Object.fromEntries(shapes) })

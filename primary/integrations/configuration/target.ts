@@ -25,6 +25,8 @@ export interface TargetParts extends ProcessParts, Pick<AccessControl, 'gate' | 
   storage: PrimaryStorage
   metadata: MetadataState
   formats: readonly Format[]
+  /** The rehearsal is for a token that may only read. It compares no secrets, and its handlers ask no other machine. */
+  isConfined?: boolean
 }
 
 export interface ApplyTarget {
@@ -85,7 +87,7 @@ async function targetOf(
   const declared = (await features.configurations()).flatMap(({ sections }) => sections(parts))
   const attachedTo = (name: string) => declared.filter((one) => 'to' in one).filter(({ to }) => to === name)
   const sections = declared.flatMap((one) =>
-    'to' in one ? [] : new BoundSection(one, attachedTo(one.name), operations),
+    'to' in one ? [] : new BoundSection(one, attachedTo(one.name), operations, parts.isConfined === true),
   )
   return { sections, operations }
 }

@@ -6,7 +6,7 @@
  * never leaves a grant without its restriction.
  */
 
-import type { OperationCall } from '../../../protocol/rest/resources/section.js'
+import { NOT_REHEARSED, type OperationCall } from '../../../protocol/rest/resources/section.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
@@ -18,8 +18,10 @@ import type { Operations } from './operations.js'
 export interface ResourceTask {
   section: BoundSection
   name: string
-  /** The resource as the configuration file describes it; undefined: it is pruned. */
+  /** The resource as the configuration file describes it; undefined: it is removed. */
   entry: FileEntry | undefined
+  /** For a removal: the entry that demands it. undefined: it is pruned. */
+  demandedBy?: FileEntry
   /** The resource as it exists; undefined: it is created. */
   stored: StoredResource | undefined
   /** The fields that are sent. */
@@ -28,6 +30,8 @@ export interface ResourceTask {
   calls: OperationCall[]
   /** Why the first of these calls was refused, or was not sent. */
   refusal?: string | undefined
+  /** The calls need another machine, which a confined rehearsal does not ask. */
+  isUntried?: true
 }
 
 export interface RehearsedCall {
@@ -37,13 +41,15 @@ export interface RehearsedCall {
 
 /**
  * Runs the tasks, and returns the calls that succeeded, in order. A task that cannot be finished is left with its `refusal`. `spared` are
- * removals that are never run, so the restrictions on their resources stay, too.
+ * removals that are never run, so the restrictions on their resources stay, too. `beforePruning` runs after the demanded removals,
+ * if others follow.
  */
 export async function runTasks(
   tasks: ResourceTask[],
   spared: ResourceTask[],
   operations: Operations,
   by: string,
+  beforePruning: () => Promise<void>,
 ): Promise<RehearsedCall[]> {
   const runner = new TaskRunner(tasks, spared, operations, by)
 
@@ -58,6 +64,11 @@ export async function runTasks(
   if (!runner.hasRemovals) return runner.succeeded
 
   // Removals wait until nothing else can go on, and those of restrictions come last.
+  const demanded = tasks.filter((task) => task.demandedBy && !isRestriction(task))
+  if (demanded.length > 0) {
+    await runner.settle([...described, ...demanded])
+    if (tasks.some(isPruning)) await beforePruning()
+  }
   await runner.settle(tasks.filter((task) => !(isRemoval(task) && isRestriction(task))))
   await runner.settle(tasks)
   return runner.succeeded
@@ -112,7 +123,8 @@ class TaskRunner {
       }
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
-      task.refusal = error.message.replace(/^The body is not right\. /, '')
+      if (error.code === NOT_REHEARSED) task.isUntried = true
+      else task.refusal = error.message.replace(/^The body is not right\. /, '')
       if (error.kind === 'unavailable' || error.kind === 'upstream') this.#abandoned.add(task)
     }
   }
@@ -155,6 +167,10 @@ export function namedAmong<T extends Pick<ResourceTask, 'section' | 'name'>>(
 
 function isRemoval({ entry }: ResourceTask): boolean {
   return !entry
+}
+
+export function isPruning({ entry, demandedBy }: ResourceTask): boolean {
+  return !entry && !demandedBy
 }
 
 function isUnfinished({ calls }: ResourceTask): boolean {

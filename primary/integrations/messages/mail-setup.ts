@@ -22,6 +22,8 @@ export interface MailSetupParts {
   storage: Pick<PrimaryStorage, 'pool' | 'sealingKey'>
   outside: UpstreamClientOptions
   life: Lifetime
+  /** Set in a rehearsal of `cairn apply` that must not try the server. */
+  isConfined?: boolean
 }
 
 const SCOPE = 'mail server'
@@ -67,10 +69,10 @@ export class MailSetup {
 
   /** Throws `invalid` for a server that cannot be used, and `conflict` if the process names one. */
   set(wanted: WantedMailServer): Promise<void> {
-    const { storage, life } = this.#parts
+    const { storage, life, isConfined } = this.#parts
     return this.#change(async () => {
       const password = this.#passwordFor(wanted)
-      const failure = await tryMailServer(this.#serverOf({ ...wanted, password }), life.ending)
+      const failure = isConfined ? undefined : await tryMailServer(this.#serverOf({ ...wanted, password }), life.ending)
       if (failure) throw new RegistryError('invalid', failure.error, { code: 'mail_server_refused' })
       const sealed = password === undefined ? null : seal(storage.sealingKey, SCOPE, password)
       await storage.pool.query(

@@ -1,21 +1,29 @@
 /** Plugins in configuration files. A file that has the code itself agrees to it, and needs no digest. */
 
 import { type EmergencyMeasure, stricterSetting, switchedTo } from '../../../protocol/rest/resources/measure.js'
-import { type ConfigurationSection, replacingSettings } from '../../../protocol/rest/resources/section.js'
+import {
+  type ConfigurationSection,
+  NOT_REHEARSED,
+  replacingSettings,
+  STAND_IN,
+} from '../../../protocol/rest/resources/section.js'
+import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { OpenPlugins } from './open.js'
-import { DEFAULT_CHOICES } from './plugin.js'
+import { DEFAULT_CHOICES, type InstalledPlugin } from './plugin.js'
 import { Plugins } from './plugins.js'
 
 export async function rehearse(parts: {
   plugins: OpenPlugins
   metadata: Metadata
   nowMs: () => number
+  isConfined?: boolean
 }): Promise<object> {
-  const { plugins, metadata, nowMs } = parts
+  const { plugins, metadata, nowMs, isConfined } = parts
   const nothing = async () => undefined
-  const table = { all: async () => plugins.installed.list(), save: nothing, remove: nothing }
+  const all = async () => plugins.installed.list().map((one) => (isConfined ? withoutSecrets(one) : one))
+  const table = { all, save: nothing, remove: nothing }
   const installed = new Plugins({
     table,
     runtime: { put: nothing, close: nothing },
@@ -24,7 +32,19 @@ export async function rehearse(parts: {
     nowMs,
   })
   await installed.start()
-  return { plugins: { ...plugins, installed } }
+  const obtain: OpenPlugins['obtain'] = async (request) => {
+    if (!isConfined || request.url === undefined) return plugins.obtain(request)
+    throw new RegistryError('unavailable', 'The plugin is not fetched', { code: NOT_REHEARSED })
+  }
+  return { plugins: { ...plugins, installed, obtain } }
+}
+
+/** New code can give a secret another type, and is checked against the stored addresses. Either could confirm a guess. */
+function withoutSecrets(plugin: InstalledPlugin): InstalledPlugin {
+  const isAddress = (name: string) => plugin.manifest.settings[name]?.type === 'url'
+  const settings = Object.entries(plugin.settings).map(([name, value]) => [name, isAddress(name) ? STAND_IN : value])
+  const secrets = Object.keys(plugin.secrets).map((name) => [name, STAND_IN])
+  return { ...plugin, settings: Object.fromEntries(settings), secrets: Object.fromEntries(secrets) }
 }
 
 /** A plugin is enabled to stop an attack, and disabled when it misbehaves. A new one is disabled too, so a file's first run may enable it. */
@@ -47,6 +67,7 @@ export function sections({ plugins: { installed } }: { plugins: OpenPlugins }): 
       update: 'plugins.configure',
       remove: 'plugins.delete',
       covers: ['plugins.update'],
+      fields: { settings: { standIn: STAND_IN } },
       normalize: (wanted) =>
         typeof wanted.source === 'string' ? { sha256: sha256(wanted.source), ...wanted } : wanted,
       defaults: () => ({ repositories, deadline_ms: deadlineMs, when_broken: whenBroken }),

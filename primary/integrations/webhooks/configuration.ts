@@ -27,7 +27,9 @@ export function sections({ webhooks }: { webhooks: Webhooks }): ConfigurationSec
         })
       },
       // A secret that was rotated because it had leaked stays replaced until the file has a new one.
-      fields: { secret: { holds: async (stored, secret) => stored.secret === secret } },
+      fields: {
+        secret: { holds: async (stored, secret) => stored.secret === secret, standIn: `whsec_${'A'.repeat(32)}` },
+      },
       amend: (changed, { header }, stored) =>
         typeof changed.url === 'string' && header && !isSameReceiver(changed.url, String(stored.url))
           ? { ...changed, header }

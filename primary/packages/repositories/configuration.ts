@@ -25,6 +25,7 @@ import {
   type OperationCall,
   replacingSettings,
 } from '../../../protocol/rest/resources/section.js'
+import { FORMER_RULE_NAMES } from '../../../protocol/rest/shapes/former-names.js'
 import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
 import { ownTypeName } from '../../../protocol/rest/shapes/repository-type.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
@@ -69,6 +70,14 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
       remove: 'repositories.delete',
       covers: ['members.add', 'members.remove'],
       omitted: ['as_read', 'created_at', 'snapshot_of', 'url', 'used_bytes'],
+      synonyms: {
+        ...Object.fromEntries(Object.entries(FORMER_RULE_NAMES).map(([current, former]) => [former, current])),
+        type: 'repo_type',
+        upstream: 'upstream_url',
+        redeploy: 'allow_redeploy',
+        quarantine: 'quarantine_new_versions',
+        minimum_age: 'minimum_age_days',
+      },
       fields: {
         members: { calls: memberCalls },
         publish_to: {

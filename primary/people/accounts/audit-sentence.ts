@@ -78,6 +78,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'rules.delete': 'remove {what} of {holder}: {rule}',
   'rules.enforce': 'enforce a rule of {holder}: {rule}',
   'configuration.apply': 'submit the configuration {source}',
+  'configuration.run': 'begin to apply the configuration {source}',
   'configuration.plan': 'check the configuration {source}',
   'safeguards.update': 'change the safeguards',
   'who_uses.block': 'block {q} everywhere',

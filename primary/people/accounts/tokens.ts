@@ -252,7 +252,7 @@ function checkDraft({ name, scopes, expiresInDays }: TokenDraft): void {
   if (odd !== undefined)
     throw new RegistryError(
       'invalid',
-      `"${odd.slice(0, 80)}" is no scope: use *, or read, write, delete, admin or audit, then :pattern or :pattern/path if you like`,
+      `"${odd.slice(0, 80)}" is no scope: use *, configuration, or read, write, delete, admin or audit, then :pattern or :pattern/path if you like`,
     )
   const days = expiresInDays ?? 1
   if (!Number.isInteger(days) || days < 1 || days > MAX_TOKEN_DAYS)

@@ -73,9 +73,13 @@ export class IdentityProviders {
     this.#onFault = onFault
   }
 
-  /** The providers of a rehearsal. Their settings are tested as usual, but nobody can log in with them. */
-  over(copy: Pick<ProviderParts, 'pool' | 'federation'>): IdentityProviders {
-    const kinds = this.#kinds.map((kind) => ({ ...kind, open: () => ({}) }))
+  /** The providers of a rehearsal. Nobody can log in with them. `isTested`: new settings are tried at the provider, as usual. */
+  over(copy: Pick<ProviderParts, 'pool' | 'federation'>, isTested: boolean): IdentityProviders {
+    const kinds = this.#kinds.map((kind) => ({
+      ...kind,
+      open: () => ({}),
+      ...(!isTested && { check: async () => undefined }),
+    }))
     return new IdentityProviders(kinds, { ...this.#parts, ...copy }, this.#onFault)
   }
 

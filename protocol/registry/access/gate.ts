@@ -40,7 +40,7 @@ import {
   sourcesOf,
   subjectsOf,
 } from './rule.js'
-import { scopesAdminister, scopesProvision } from './scope.js'
+import { scopesAdminister, scopesProvision, scopesReadConfiguration } from './scope.js'
 import { ANONYMOUS_TOKEN, isMistyped, tokenHash, tokenId } from './token.js'
 import type { TokenUses } from './uses.js'
 
@@ -256,6 +256,11 @@ export class Gate implements Access {
   /** Whether the principal may change what concerns the whole system: users, nodes, the audit trail. */
   mayAdminister({ user, token }: Principal): boolean {
     return user?.admin === true && (token === undefined || scopesAdminister(token.scopes))
+  }
+
+  /** Whether the principal may see the whole configuration, without its secrets, and try changes on a copy of it. */
+  mayReadConfiguration({ user, token }: Principal): boolean {
+    return user?.admin === true && (token === undefined || scopesReadConfiguration(token.scopes))
   }
 
   /**

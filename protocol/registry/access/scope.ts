@@ -1,6 +1,7 @@
 /**
  * Scopes of tokens. `*` permits everything that the user may do; `scim` permits an identity provider's own account to provision users, and
- * nothing else. All others have the form `action`, `action:pattern` (a glob for repository keys) or `action:pattern/path` (paths that
+ * `configuration` permits an administrator to export the configuration and to make dry runs, and nothing else. All others
+ * have the form `action`, `action:pattern` (a glob for repository keys) or `action:pattern/path` (paths that
  * begin with it, as in grants). `admin` includes the other actions. Scopes only restrict.
  */
 
@@ -8,7 +9,8 @@ import type { Action } from '../../contract/records/people.js'
 import { matches } from '../../runtime/glob.js'
 import { beginsWith } from './path.js'
 
-const GRAMMAR = /^(?:\*|scim|(?:read|write|delete|admin|audit)(?::[a-z0-9._*-]{1,63}(?:\/[^\s\p{Cc}\\]{0,200})?)?)$/u
+const GRAMMAR =
+  /^(?:\*|scim|configuration|(?:read|write|delete|admin|audit)(?::[a-z0-9._*-]{1,63}(?:\/[^\s\p{Cc}\\]{0,200})?)?)$/u
 
 /** Permits an identity provider's own account to provision users. */
 export const PROVISIONING = 'scim'
@@ -35,6 +37,11 @@ export function scopedPaths(scopes: readonly string[], action: Action, repositor
 /** Whether the scopes permit actions that concern the whole system: managing users and nodes, and creating repositories. */
 export function scopesAdminister(scopes: readonly string[]): boolean {
   return scopes.some((scope) => scope === '*' || scope === 'admin' || scope === 'admin:*')
+}
+
+/** Whether the scopes permit an administrator to export the configuration, and to make dry runs of `cairn apply`. */
+export function scopesReadConfiguration(scopes: readonly string[]): boolean {
+  return scopes.includes('configuration') || scopesAdminister(scopes)
 }
 
 /** Whether the scopes permit an identity provider's own account to provision users. */

@@ -166,6 +166,12 @@ function refuseOthers(access: AccessRequirement & string, principal: Principal, 
     throw accessRefused(gate, principal, `Only an administrator or an auditor can do this.${advice()}`)
   if (access === 'administrator' && !gate.mayAdminister(principal))
     throw accessRefused(gate, principal, `Only an administrator can do this.${advice()}`)
+  if (access === 'configuration_reader' && !gate.mayReadConfiguration(principal))
+    throw accessRefused(
+      gate,
+      principal,
+      'Only an administrator can do this. A token needs the scope configuration or admin.',
+    )
   if (access === 'provisioner' && gate.provisionsFor(principal) === undefined && !gate.mayAdminister(principal))
     throw accessRefused(gate, principal, "Only an identity provider's own token can do this.")
 }

@@ -42,6 +42,8 @@ export interface ConfigurationSection {
   params?: Readonly<Record<string, string>>
   /** Fields that the bodies lack, or that have operations of their own. */
   fields?: Readonly<Record<string, SectionField>>
+  /** Other names for fields, such as those of the command line, each with the field's name in REST. */
+  synonyms?: Readonly<Record<string, string>>
   /** Fields of the bodies that are no configuration. */
   omitted?: readonly string[]
   /** The values of fields that a file has stopped naming, where those are neither the schema's default nor empty. */
@@ -74,6 +76,8 @@ export interface ConfigurationSection {
   restricts?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
   /** For a deny: the resources that it protects, by name or pattern. Pruning keeps it while one exists that the file does not describe. */
   protects?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
+  /** Lets an entry of another section declare that the files describe all resources of this section that apply to it. */
+  completion?: SectionCompletion
   /** The part of a resource that an export has; undefined: none. */
   exported?: (stored: FieldValues) => FieldValues | undefined
   /** The reason why pruning must leave a resource, if there is one. `by`: the user who applies. */
@@ -84,7 +88,25 @@ export interface ConfigurationSection {
   page: string
 }
 
+export interface SectionCompletion {
+  /** The word with which an entry declares it, such as 'complete_grants'. */
+  directive: string
+  /** The section of that entry. */
+  section: string
+  /** The field that has the entry's name, or a pattern. */
+  field: string
+  /** By section: fields that would defeat the declaration, and so return to their defaults even if the file has never named them. */
+  alsoCompared: Readonly<Record<string, readonly string[]>>
+}
+
+/** Stands in for secrets in a confined rehearsal. It is valid as a password, as a token and as an address. */
+export const STAND_IN = 'https://secret.invalid/?not-compared'
+/** The code of a handler's error in a confined rehearsal, for a change that cannot be tried without asking another machine. */
+export const NOT_REHEARSED = 'not_rehearsed'
+
 export interface SectionField {
+  /** For a field with secrets in which `STAND_IN` is not valid, or whose secrets are not known before the resource exists. */
+  standIn?: string
   /** A schema, or the name of the endpoint whose body the field is. Default: the type in the bodies of the section. */
   type?: z.ZodType | string
   /** The calls that set the field, unless it is sent with `create`. */
@@ -97,7 +119,8 @@ export interface SectionField {
 export interface AttachedField {
   to: string
   name: string
-  set: string
+  /** Without it, the field follows from other resources. Differences show it, but files and exports do not have it. */
+  set?: string
   /** Default: `set` with an empty body. */
   remove?: string
   valueIn: (stored: FieldValues) => unknown

@@ -11,6 +11,14 @@ export const configurationHead = z.object({
   $schema: z.string().optional(),
   owner: label.optional().meta({ description: 'The name under which these files own resources. Default: their path' }),
   prune: z.boolean().optional().meta({ description: 'Remove what these files made and no longer describe' }),
+  adopt: z
+    .boolean()
+    .optional()
+    .meta({ description: 'Treat what existed before as if these files had made it, so that pruning may remove it' }),
+  complete_grants: z
+    .boolean()
+    .optional()
+    .meta({ description: 'The repositories have no other grants than those that these files describe' }),
 })
 
 export const configurationRequest = z.strictObject({
@@ -36,6 +44,10 @@ const changeShape = z.object({
   action: z.enum(['create', 'update', 'remove']),
   ...named,
   fields: z.array(z.object({ field: z.string(), before: z.unknown(), after: z.unknown() })),
+  is_consequence: z
+    .literal(true)
+    .optional()
+    .meta({ description: 'No entry asks for it; it follows from another change' }),
 })
 export type ConfigurationChange = z.output<typeof changeShape>
 
@@ -49,11 +61,21 @@ export const configurationResult = z
   .meta({ id: 'ConfigurationResult' })
 export type ConfigurationResult = z.output<typeof configurationResult>
 
+/** A line in the reply of a run. The last one is `ended` or `failed`. */
+export const configurationProgress = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('checking') }),
+  z.object({ kind: z.literal('planned'), changes: z.int() }),
+  z.object({ kind: z.literal('changed'), change: changeShape }),
+  z.object({ kind: z.literal('ended'), result: configurationResult }),
+  z.object({ kind: z.literal('failed'), message: z.string() }),
+])
+export type ConfigurationProgress = z.output<typeof configurationProgress>
+
 const ownedShape = z.object({
   ...named,
   owner: z.string(),
   file: z.string(),
-  is_made: z.boolean().meta({ description: 'The file created it, so pruning may remove it' }),
+  is_made: z.boolean().meta({ description: 'The file created or adopted it, so pruning may remove it' }),
   page: z.string().meta({ description: 'Its path in the console' }),
 })
 export type OwnedResource = z.output<typeof ownedShape>

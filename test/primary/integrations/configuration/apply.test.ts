@@ -50,6 +50,20 @@ describe('cairn apply', () => {
     assert.equal(await site.apply('spelled.yaml', text, '--dry-run'), 'No changes, 1 unchanged\n')
   })
 
+  it('a file understands the words and sizes of the command line', async () => {
+    const text = `repositories:
+  - {key: worded, format: npm, type: hosted, public: true, quota: 10GiB, allow-redeploy: true}
+  - {key: worded-far, format: npm, type: remote, upstream: "${site.primaryUrl}/far/", minimum-age: 3}`
+    await site.apply('worded.yaml', text)
+    const [own, far] = [await site.get('/repositories/worded'), await site.get('/repositories/worded-far')]
+    assert.deepEqual(
+      [own.repo_type, own.is_public, own.quota_bytes, own.allow_redeploy],
+      ['local', true, 10737418240, true],
+    )
+    assert.deepEqual([far.repo_type, far.upstream_url, far.minimum_age_days], ['remote', `${site.primaryUrl}/far/`, 3])
+    assert.equal(await site.apply('worded.yaml', text, '--dry-run'), 'No changes, 2 unchanged\n')
+  })
+
   it('a virtual repository swaps the member that takes its publishes in one run', async () => {
     const text = (member: string) =>
       `${repositories('m1', 'm2')}  - {key: m, format: generic, repo_type: virtual, members: [${member}], publish_to: ${member}}`
@@ -96,8 +110,28 @@ rules: [{kind: block, format: npm, name: left-pad, ${rule}}]`
   })
 
   for (const [what, text, expected] of [
-    ['an unknown section', 'repos: []', /:3: There is no section repos/],
-    ['an unknown field', '  - key: b\n    formt: npm', /:4: repository b: There is no field formt/],
+    ['an unknown section', 'repos: []', /:3: There is no section repos\. Did you mean repositories\?/],
+    [
+      'an unknown field',
+      '  - key: b\n    formt: npm',
+      /:4: repository b: There is no field formt\. Did you mean format\?/,
+    ],
+    ['swapped letters in a field', '  - key: b\n    tpye: local', /:4: .*Did you mean type\?/],
+    ['a field that is like no other', '  - key: b\n    colour: red', /:4: .*no field colour; there are key, format/],
+    ['one field under two names', '  - {key: b, public: true, is_public: false}', /:3: .*are the same field/],
+    ['an odd size', '  - key: b\n    quota: plenty', /:4: repository b: quota: .*such as 10GiB/],
+    ['a bare @', 'rules:\n  - kind: block\n    name: @acme/*', /:5: .*begins with one of @.* needs quotes/],
+    ['a field that is indented too little', '  - key: b\n  format: npm', /:4: .*check the indentation/],
+    ['a field that is indented too much', '  - key: b\n      format: npm', /:3: .*indented like its neighbours/],
+    ['an open quote', '  - key: "in-the-file', /:3: .*a quote is not closed/],
+    ['an open bracket', '  - {key: b', /:3: .*a bracket or a brace is not closed/],
+    ['a tag', '  - key: !secret in-the-file', /:3: .*write \{env: NAME\}/],
+    [
+      'a mistyped repository',
+      'grants: [{user: anonymous, repository: firs, role: reader}]',
+      /:3: .*no repository firs\. Did you mean first\?/,
+    ],
+    ['an absent schedule', 'schedules: [{kind: retention, absent: true}]', /:3: .*cannot be removed by a file/],
     ['a wrong type', '  - key: b\n    is_public: maybe', /:4: repository b: is_public: /],
     ['a missing field', '  - key: b', /:3: repository b: format/],
     ['a repeated entry', '  - {key: first, format: npm}', /:3: repository first: It is described twice/],
@@ -449,7 +483,9 @@ users: [{username: outsider}]`,
     site.environment.INTERRUPTED = 'some hush-hush words'
     const people = 'groups: [{name: reached}]\nusers: [{username: interrupted, password: {env: INTERRUPTED}}]\n'
     await site.write('interrupted.yaml', people + repositories('unreached'))
-    assert.equal((await site.run('interrupted.yaml')).code, 6)
+    const { code, out, err } = await site.run('interrupted.yaml')
+    assert.deepEqual([code, out], [6, '+ group reached\n'])
+    assert.match(err, /Its log has more.*1 of 3 changes were confirmed/)
     await site.stopPrimary()
     await site.startPrimary()
     await site.api('POST', '/api/v1/repositories', { key: 'unreached', format: 'generic' })

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { promisify } from 'node:util'
 import { parse } from 'yaml'
@@ -11,8 +13,10 @@ import { formats } from '../../../../formats/index.js'
 import { DECLARED, FEATURES } from '../../../../primary/features.js'
 import { newSecret, signedHeaders } from '../../../../primary/integrations/webhooks/signature.js'
 import { primaryEndpoints } from '../../../../primary/rest.js'
+import { configurationHead } from '../../../../protocol/rest/shapes/configuration.js'
 import { matchesAny } from '../../../../protocol/runtime/glob.js'
 import { apiParts } from '../../../access/over.js'
+import { cairn, type Said } from '../../../deploy/scripted.js'
 import { sigstoreServices } from '../../../releases/signature-services.js'
 import { consoleSession } from '../../../support/console-session.js'
 import { contentsOf } from '../../../support/database-contents.js'
@@ -111,6 +115,8 @@ describe('a configuration with every section', () => {
   let empty: ApplySite
   let receiver: Receiver
   let mail: TestMailServer
+  let mailLogins = 0
+  let readerToken: string | undefined
   const secrets = (edition: string) => ({
     ANN: `hush-hush words ${edition}`,
     MAIL_SERVER_PASSWORD: `hush-hush-${edition}`,
@@ -128,7 +134,10 @@ describe('a configuration with every section', () => {
     mail = await openMailServer({
       disabledCommands: ['STARTTLS'],
       allowInsecureAuth: true,
-      onAuth: (_, __, done) => done(null, { user: 'us' }),
+      onAuth: (_, __, done) => {
+        mailLogins++
+        done(null, { user: 'us' })
+      },
     })
     receiver.answer = (response) => void response.writeHead(200).end()
     const sigstore = await sigstoreServices()
@@ -168,15 +177,85 @@ describe('a configuration with every section', () => {
     return JSON.parse(dry.out).changes
   }
 
+  /** Runs the command with a token that may only read the configuration. */
+  async function asReader(environment: Record<string, string>, ...args: string[]): Promise<Said> {
+    readerToken ??= await site.token('configuration')
+    const login = { CAIRN_URL: site.primaryUrl, CAIRN_TOKEN: readerToken }
+    return cairn(['apply', ...args], { folder: site.dir, environment: { ...environment, ...login } })
+  }
+
+  it('is checked without its secrets by a token that only reads, which makes the primary ask no other machine', async () => {
+    const plugin = `plugins: [{name: far, url: "${receiver.url}/far.js", sha256: "${'a'.repeat(64)}"}]`
+    await site.write('far.yaml', plugin)
+    const dry = await asReader({}, 'all.yaml', 'far.yaml', '--dry-run', '--json')
+    assert.equal(dry.code, 8, dry.out)
+    assert.deepEqual([receiver.received, mailLogins, existsSync(join(site.dir, 'backups'))], [[], 0, false])
+    const titlesIn = ({ out }: Said): string[] =>
+      JSON.parse(out).changes.map(({ action, noun, name }: Record<string, string>) => `${action} ${noun} ${name}`)
+    const whole = titlesIn(await site.run('all.yaml', '--dry-run', '--json'))
+    assert.deepEqual(titlesIn(dry).sort(), [...whole, 'create plugin far'].sort())
+    assert.match(dry.out, /The plugin far was not checked/)
+    assert.ok(receiver.received.length > 0 && mailLogins > 0)
+  })
+
+  it('shows the schedule that the settings of backups bring along', async () => {
+    const { out } = await site.pipe(`backup_settings: {place: "${site.dir}/backups"}`, '--dry-run')
+    assert.match(out, /^\+ schedule backup \(as a consequence\)/m)
+  })
+
   it('is applied in the order of its dependencies, as its dry run foretold', async () => {
     const changed = new Set((await rehearseAndApply()).map(({ section }) => section))
-    const {
-      $schema: _,
-      owner: __,
-      prune: ___,
-      ...sections
-    } = Object((await site.get('/configuration/schema')).properties)
-    assert.deepEqual([...changed].sort(), Object.keys(sections).sort())
+    const words = Object.keys(Object((await site.get('/configuration/schema')).properties))
+    assert.deepEqual([...changed].sort(), words.filter((word) => !(word in configurationHead.shape)).sort())
+  })
+
+  it('tells a token that only reads nothing about its secrets, whether that guesses right or wrong', async () => {
+    const text = example(receiver.url, mail.port, site.dir)
+    const edited = text
+      .replace('quota_bytes: 1000', 'quota_bytes: 2000')
+      .replace('client_id: c', 'client_id: d')
+      .replace('username: us, password: {env: MAIL', 'username: we, password: {env: MAIL')
+      .replace('most: 3', 'most: 4')
+      .replace('project: web, header', 'header')
+    const asked = receiver.received.length
+    for (const [file, content, code] of [
+      ['same.yaml', text, 0],
+      ['edited.yaml', edited, 8],
+    ] as const) {
+      await site.write(file, content)
+      const check = (guesses: Record<string, string>) => asReader(guesses, file, '--dry-run', '--take-over')
+      const right = await check(site.environment)
+      assert.equal(right.code, code, right.err)
+      assert.match(right.out, /cannot compare secrets.*password of the user ann/)
+      assert.deepEqual(await check(secrets('wrong')), right)
+      assert.deepEqual(await check({}), right)
+    }
+    // Errors hide the values of references, which would show that an unknown field is spelled like the stored secret.
+    const stored = 'upstream_auth: {username: us, password: {env: NO, or_stored: true}}'
+    await site.write('guess.yaml', `repositories: [{key: npm-far, ${stored}, hush-hush-1: 1}]`)
+    assert.match((await asReader({}, 'guess.yaml', '--dry-run')).err, /There is no field hush-hush-1/)
+    assert.equal(receiver.received.length, asked)
+  })
+
+  it('is exported for a token that only reads, which can neither apply it nor do anything else', async () => {
+    assert.deepEqual(await asReader({}, '--export'), await site.run('--export'))
+    assert.equal((await asReader(site.environment, 'edited.yaml')).code, 4)
+    const statusOf = async (token: string | undefined, method: string, path: string, body?: object) => {
+      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+      return (await fetch(site.primaryUrl + path, { method, headers, body: body ? JSON.stringify(body) : null })).status
+    }
+    const statuses = [
+      await statusOf(readerToken, 'POST', '/api/v1/configuration/apply', { source: 'a', documents: [] }),
+      await statusOf(readerToken, 'POST', '/api/v1/auth/tokens', { name: 'more', scopes: ['admin'] }),
+      await statusOf(readerToken, 'GET', '/api/v1/admin/audit'),
+      await statusOf(readerToken, 'GET', '/api/v1/repositories/npm-own'),
+      await statusOf(await site.token('audit'), 'GET', '/api/v1/configuration'),
+    ]
+    assert.deepEqual(statuses, [403, 403, 403, 404, 403])
+    await site.api('POST', '/api/v1/users', { username: 'plain', password: ADMIN_PASSWORD })
+    const login = Object(await site.api('POST', '/api/v1/auth/login', { username: 'plain', password: ADMIN_PASSWORD }))
+    assert.equal(await statusOf(login.access_token, 'GET', '/api/v1/configuration'), 403)
+    await site.api('DELETE', '/api/v1/users/plain')
   })
 
   it('is named on the page of each resource in the console', async () => {
@@ -191,15 +270,16 @@ describe('a configuration with every section', () => {
     const env = { CAIRN_URL: site.primaryUrl, CAIRN_TOKEN: site.admin.replace('Bearer ', '') }
     const { stdout: out } = await promisify(execFile)(process.execPath, [PROGRAM, 'apply', '--export'], { env })
     assert.doesNotMatch(out, /hush-hush|whsec_/)
-    assert.match(await site.apply('export.yaml', out), /^No changes/)
+    assert.match(await site.apply('export.yaml', out), /^No changes/m)
     await empty.apply('export.yaml', out)
-    assert.deepEqual(await empty.get('/configuration'), parse(out))
+    assert.deepEqual(await empty.get('/configuration'), { ...parse(out), owner: 'registry-2' })
   })
 
   it('fits the JSON schema, unlike a mistyped field', async () => {
     const schema = z.fromJSONSchema(await site.get('/configuration/schema'))
     schema.parse(parse(example(receiver.url, mail.port, site.dir)))
     schema.parse(await site.get('/configuration'))
+    schema.parse({ repositories: [{ key: 'a', type: 'local', public: true, quota: '10GiB', complete_grants: true }] })
     assert.throws(() => schema.parse({ repositories: [{ key: 'a', formt: 'npm' }] }))
   })
 
@@ -278,8 +358,8 @@ schedules: [{kind: retention, is_paused: false}]`,
   for (let run = 0; run < 2; run++) {
     const out = await own.apply('export.yaml', exported, '--take-over')
     assert.equal(out.match(/ keeps /g)?.length, 13, out)
-    assert.deepEqual(await own.get('/configuration'), tightened)
+    assert.deepEqual(await own.get('/configuration'), { ...tightened, owner: 'registry-2' })
   }
   await own.apply('export.yaml', exported, '--lift')
-  assert.equal((await own.run('--export')).out, exported)
+  assert.equal((await own.run('--export', '--owner', 'registry')).out, exported)
 })

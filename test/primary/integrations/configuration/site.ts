@@ -15,7 +15,11 @@ export interface ApplySite extends TestFleet {
   apply(file: string, text: string, ...flags: string[]): Promise<string>
   /** The same for a file that must be refused. Returns the errors. */
   refused(file: string, text: string, ...flags: string[]): Promise<string>
+  /** Applies a text from standard input. */
+  pipe(text: string, ...flags: string[]): Promise<Said>
   get(path: string): Promise<Record<string, unknown>>
+  /** A new token of the administrator. */
+  token(scope: string): Promise<string>
 }
 
 export async function applySite(): Promise<ApplySite> {
@@ -39,6 +43,9 @@ export async function applySite(): Promise<ApplySite> {
       await writeFile(join(fleet.dir, file), text)
     },
     run: (...args) => cairn(['apply', ...args], { folder: fleet.dir, environment: { ...site.environment, ...login } }),
+    pipe: (input, ...flags) => cairn(['apply', '-', ...flags], { folder: fleet.dir, environment: login, input }),
+    token: async (scope) =>
+      Object(await fleet.api('POST', '/api/v1/auth/tokens', { name: scope, scopes: [scope] })).value,
     apply: expecting(0, 'out'),
     refused: expecting(1, 'err'),
     get: async (path) => Object(await fleet.api('GET', `/api/v1${path}`)),
