@@ -1,11 +1,13 @@
 /**
  * Writes a publisher's README as HTML. Its HTML is not filtered but written anew: known elements without their attributes, links with http, https
- * or mailto, and text. The result never contains scripts, styles, forms, ids or htmx attributes, however a browser reads the original.
+ * or mailto, and text. The result never contains scripts, styles, forms or htmx attributes, however a browser reads the original, and
+ * its ids all have a prefix that the console's own never have.
  * Images are shown as links, because loading them would tell strangers who reads what.
  */
 import { Parser } from 'htmlparser2'
 import MarkdownIt from 'markdown-it'
 import { reader } from '../protocol/runtime/reading/reader.js'
+import { newAnchors } from './anchors.js'
 import { colourOf, newHighlighter } from './highlight.js'
 import { Html, html } from './html.js'
 
@@ -42,9 +44,16 @@ const OMITTED = new Set(
   ),
 )
 
+const HEADING = /^h([1-6])$/
 const TASK = /^\[([ xX])\] /
 /** The end of what is written where the text of a list item begins. */
 const ITEM_BEGUN = /<li>\s*(?:<p>)?$/
+
+/** GitHub's alerts are quotations whose first line names their kind. */
+const ALERT = /^\[!(note|tip|important|warning|caution)\][ \t]*(?:\n|$)/i
+const QUOTE_BEGUN = /<blockquote>\n?<p>$/
+const ID_PREFIX = 'readme-'
+const LONGEST_ID = 200
 
 export const writeReadme = reader({
   module: new URL('./markdown.reader.js', import.meta.url),
@@ -86,6 +95,10 @@ class ReadmeWriter {
   readonly #open: { read: string; written: string }[] = []
   readonly #pages: ReadonlyMap<string, string>
   #omitted = 0
+  readonly #anchorOf = newAnchors()
+  readonly #ids = new Set<string>()
+  /** The heading that is open: its text so far, and the place in `#written` where its id belongs. */
+  #heading: { text: string; at: number } | undefined
 
   constructor(pages: ReadonlyMap<string, string> = new Map()) {
     this.#pages = pages
@@ -97,10 +110,21 @@ class ReadmeWriter {
     if (OMITTED.has(name)) this.#omitted++
     const written = this.#omitted > 0 ? '' : this.#write(name, attributes)
     this.#open.push({ read: name, written })
+    if (HEADING.test(written)) this.#heading ??= { text: '', at: this.#written.length - '>'.length }
+    const target = name === 'a' || HEADING.test(name) ? (attributes.name ?? attributes.id) : undefined
+    const id = target !== undefined && this.#omitted === 0 && this.#newId(target)
+    if (id) this.#add(html`<span id="${id}"></span>`)
   }
 
   text(part: string): void {
     if (this.#omitted > 0) return
+    if (this.#heading) this.#heading.text += part
+    const [alert, kind] = (!this.isFull && QUOTE_BEGUN.test(this.#last) && ALERT.exec(part)) || []
+    if (alert && kind) {
+      this.#markAlert(kind.toLowerCase())
+      this.text(part.slice(alert.length))
+      return
+    }
     const [task = '', mark] = (ITEM_BEGUN.test(this.#last) && TASK.exec(part)) || []
     if (mark === ' ') this.#add(html`<span class="task" role="img" aria-label="To do"></span>`)
     else if (mark) this.#add(html`<span class="task done" role="img" aria-label="Done"></span>`)
@@ -111,6 +135,7 @@ class ReadmeWriter {
     if (!this.#open.some(({ read }) => read === name)) return
     for (let closed = this.#open.pop(); closed; closed = this.#open.pop()) {
       if (closed.written !== '') this.#append(`</${closed.written}>`)
+      if (HEADING.test(closed.written)) this.#nameHeading()
       if (OMITTED.has(closed.read)) this.#omitted--
       if (closed.read === name) return
     }
@@ -140,7 +165,7 @@ class ReadmeWriter {
       return ''
     }
     // The page has a heading of its own above.
-    const heading = /^h([1-6])$/.exec(name)?.[1]
+    const heading = HEADING.exec(name)?.[1]
     const written = heading === undefined ? name : `h${Math.min(6, Number(heading) + 1)}`
     if (heading === undefined && !KEPT.has(name)) return ''
     // What can be scrolled must be reachable with the keyboard.
@@ -148,7 +173,34 @@ class ReadmeWriter {
     return this.#add(new Html(start)) && !VOID.has(name) ? written : ''
   }
 
+  /** Returns undefined for a name that is empty or taken. */
+  #newId(name: string): string | undefined {
+    const id = idOf(name)
+    if (id === ID_PREFIX || this.#ids.has(id)) return undefined
+    this.#ids.add(id)
+    return id
+  }
+
+  #nameHeading(): void {
+    const { text, at } = this.#heading ?? {}
+    this.#heading = undefined
+    const id = text !== undefined && this.#newId(this.#anchorOf(text.trim()))
+    if (id && at !== undefined) this.#insert(at, html` id="${id}"`)
+  }
+
+  #markAlert(kind: string): void {
+    this.#insert(this.#written.lastIndexOf('<blockquote>') + '<blockquote'.length, html` class="alert ${kind}"`)
+    this.#add(html`<strong class="kind">${kind.charAt(0).toUpperCase()}${kind.slice(1)}</strong>`)
+  }
+
+  #insert(at: number, { text }: Html): void {
+    this.#room -= Buffer.byteLength(text)
+    this.#written = this.#written.slice(0, at) + text + this.#written.slice(at)
+  }
+
   #link(href: string | undefined): string {
+    if (href?.startsWith('#') && !this.#isIn('a'))
+      return this.#add(html`<a href="#${href === '#' ? '' : idOf(decoded(href.slice(1)))}">`) ? 'a' : ''
     const address = this.#addressOf(href)
     if (address === undefined || this.#isIn('a')) return ''
     return this.#add(html`<a href="${address}" rel="${REL}">`) ? 'a' : ''
@@ -174,6 +226,20 @@ class ReadmeWriter {
     this.#room -= Buffer.byteLength(text)
     this.#written += text
     this.#last = (this.#last + text).slice(-16)
+  }
+}
+
+/** GitHub puts `user-content-` before ids, and some READMEs link to that form. */
+function idOf(name: string): string {
+  const plain = name.toLowerCase().replace(/^user-content-/, '')
+  return ID_PREFIX + [...plain.replace(/[^\p{L}\p{N}_-]/gu, '')].slice(0, LONGEST_ID).join('')
+}
+
+function decoded(fragment: string): string {
+  try {
+    return decodeURIComponent(fragment)
+  } catch {
+    return fragment
   }
 }
 

@@ -5,6 +5,7 @@
 import { posix } from 'node:path'
 import MarkdownIt, { type MarkdownToken } from 'markdown-it'
 import { manualPath } from '../../protocol/runtime/manual.js'
+import { newAnchors } from '../anchors.js'
 import { colourOf, newHighlighter } from '../highlight.js'
 import { Html, html } from '../html.js'
 
@@ -74,20 +75,6 @@ function textOf(token: MarkdownToken | undefined): string {
   if (!token || token.content.startsWith('<!--')) return ''
   if (token.type === 'softbreak') return ' '
   return token.children ? token.children.map(textOf).join('') : token.content
-}
-
-/** A heading that occurs again gets a number. */
-function newAnchors(): (heading: string) => string {
-  const counts = new Map<string, number>()
-  return (heading) => {
-    const anchor = heading
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-')
-    const earlier = counts.get(anchor) ?? 0
-    counts.set(anchor, earlier + 1)
-    return earlier === 0 ? anchor : `${anchor}-${earlier}`
-  }
 }
 
 function addressOf(link: string, from: string): string {

@@ -150,6 +150,12 @@ td .copy { margin: .2rem; }
 .readme :is(h4, h5, h6) { font-size: 1rem; }
 .readme table { display: block; width: fit-content; max-width: 100%; overflow-x: auto; margin: 0 0 1rem; }
 .readme blockquote { margin: 0 0 1rem; padding: 0 1rem; border-left: 3px solid var(--line); color: var(--soft); }
+.readme .alert { border-left: 4px solid var(--tone); color: inherit; --tone: var(--title); }
+.readme .alert.tip { --tone: var(--good); }
+.readme .alert.important { --tone: var(--keyword); }
+.readme .alert.warning { --tone: var(--wait); }
+.readme .alert.caution { --tone: var(--bad); }
+.readme .kind { display: block; color: var(--tone); }
 .readme .image { font-size: .875em; }
 .readme .image::before { content: '\\25A3\\00A0'; }
 `

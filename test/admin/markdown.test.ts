@@ -61,3 +61,25 @@ it('renders a long README in another process, so that its cost delays nobody', a
   assert.match(page, /Only the beginning is shown/)
   assert.ok(turns > 5, String(turns))
 })
+
+it("the links of a README's table of contents lead to its headings, under GitHub's anchors", async () => {
+  const contents = '[a](#Getting-started) [b](#api-v2) [c](#api-v2-1) [d](#%C3%BCber) [e](#user-content-old)'
+  const page = await rendered(
+    `${contents}\n# Getting started\n## \`API\` v2!\n## API v2\n### Über\n<a name="old"></a><h2 id="content">x</h2>`,
+  )
+  const found = (pattern: RegExp) => [...page.matchAll(pattern)].map(([, name]) => name)
+  const targets = ['getting-started', 'api-v2', 'api-v2-1', 'über', 'old'].map((name) => `readme-${name}`)
+  assert.deepEqual(found(/href="#([^"]*)"/g), targets)
+  assert.deepEqual(found(/ id="([^"]*)"/g), [...targets, 'readme-x', 'readme-content'])
+})
+
+it("shows GitHub's alerts with their title, and leaves other quotations as they are", async () => {
+  assert.equal(
+    await rendered('> [!IMPORTANT]\n> Read *this*.'),
+    '<blockquote class="alert important">\n<p><strong class="kind">Important</strong>Read <em>this</em>.</p>\n</blockquote>\n',
+  )
+  for (const kind of ['NOTE', 'tip', 'WARNING', 'CAUTION'])
+    assert.doesNotMatch(await rendered(`> [!${kind}]\n>\n> text`), /\[!/)
+  for (const text of ['> [!DANGER]\n> a', '> [!NOTE] a', '[!NOTE]\na', '> a\n> [!NOTE]'])
+    assert.doesNotMatch(await rendered(text), /class=/)
+})

@@ -21,7 +21,7 @@ import { zip } from '../support/zip-writer.js'
 const API = '/api/v1/repositories'
 const MEDIA = 'application/vnd.oci.image.'
 const README = '# Moss\n\nIt grows *slowly*.\n'
-const RENDERED = /<article[^>]*><h2>Moss<\/h2>\s*<p>It grows <em>slowly<\/em>/
+const RENDERED = /<article[^>]*><h2 id="readme-moss">Moss<\/h2>\s*<p>It grows <em>slowly<\/em>/
 
 let fleet: TestFleet
 let admin: ConsoleSession

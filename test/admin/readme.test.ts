@@ -16,7 +16,7 @@ async function linksOf(files: Record<string, string>, readme: string | null = nu
   const found = await readmeOf({ find } as unknown as RestReader, version as unknown as PackageVersion)
   const { text } = await renderMarkdown(found ?? assert.fail('there is no README'))
   const start = '/browse/r/contents/a.tgz?entry='
-  return [...text.matchAll(/href="([^"]*)"/g)].map(([, href = '']) =>
+  return [...text.matchAll(/href="([^"#][^"]*)"/g)].map(([, href = '']) =>
     href.startsWith(start) ? decodeURIComponent(href.slice(start.length)) : href,
   )
 }

@@ -80,12 +80,13 @@ describe('browsing packages', missing(CHROMIUM), () => {
       await page.getByRole('link', { name: 'leaf', exact: true }).click()
       const readme = page.getByRole('article', { name: 'README' })
       assert.match(await textOf(readme), /leaf[\s\S]*text of a div[\s\S]*a link[\s\S]*a badge/)
-      assert.equal(await readme.locator('script, img, form, [id], [hx-get], [onerror]').count(), 0)
+      assert.equal(await readme.locator('script, img, form, [id]:not([id^=readme-]), [hx-get], [onerror]').count(), 0)
       const links = await readme.locator('a').all()
       assert.deepEqual(await Promise.all(links.map((link) => link.getAttribute('href'))), [
         'https://example.test/leaf',
         'https://example.test/badge.svg',
         '/browse/packages/contents/leaf/-/leaf-1.0.0.tgz?entry=package%2Fdocs%2FREADME.md',
+        '#readme-use',
       ])
       assert.match(await page.title(), /^leaf/)
       assert.match(await textOf(page.locator('.version-menu summary')), /1\.0\.0 +latest/)
