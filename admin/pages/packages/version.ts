@@ -13,19 +13,24 @@ export function isDigest(version: string): boolean {
   return /^sha\d+:/.test(version)
 }
 
-/** Abbreviates a digest. */
+/** The versions of a model are the ids of its commits. */
+function isCommit(version: string): boolean {
+  return /^[0-9a-f]{40}$/.test(version)
+}
+
+/** Abbreviates a digest, or the id of a commit. */
 export function shortened(version: string): string {
-  return isDigest(version) ? `${version.slice(0, 19)}…` : version
+  return isDigest(version) ? `${version.slice(0, 19)}…` : isCommit(version) ? version.slice(0, 7) : version
 }
 
-/** The name to show for a version. For an image, this is a tag, or the beginning of its digest. */
+/** The name to show for a version. For an image or a model, this is a tag, or the beginning of its digest or commit. */
 export function nameOf({ version, tags }: Pick<VersionRow, 'version' | 'tags'>): string {
-  return isDigest(version) ? (tags[0] ?? shortened(version)) : version
+  return isDigest(version) || isCommit(version) ? (tags[0] ?? shortened(version)) : version
 }
 
-/** Helm charts are recorded under digests, too, but have no layers. */
-export function isImage({ id, facts, parts }: PackageVersion): boolean {
-  return isDigest(id) && facts.layers.length + parts.length > 0
+/** Helm charts are recorded under digests, too, but have no layers. A refused index has no parts, only platforms. */
+export function isImage({ id, facts, parts, platforms }: PackageVersion): boolean {
+  return isDigest(id) && facts.layers.length + parts.length + platforms.length > 0
 }
 
 /** Crosses out what nobody can get, and says why. */
@@ -57,14 +62,12 @@ export function stateOf({ refusal, withdrawn, deprecated }: VersionRow): Version
 }
 
 /** The name of a version, crossed out if it is refused or discouraged, followed by its state and its other tags. */
-export function marked(version: VersionRow, name: Content): Html {
+export function marked(version: VersionRow, name: Content, mostTags = 8): Html {
   const state = stateOf(version)
   const tags = version.tags.filter((tag) => tag !== nameOf(version))
-  const more = tags.length > MOST_TAGS && html` <span class="tag">+${tags.length - MOST_TAGS}</span>`
-  return html`${state ? html`<s>${name}</s> <span class="tag ${state.tone}">${state.word}</span>` : name}${tags.slice(0, MOST_TAGS).map((tag) => html` <span class="tag good">${tag}</span>`)}${more}`
+  const more = tags.length > mostTags && html` <span class="tag">+${tags.length - mostTags}</span>`
+  return html`${state ? html`<s>${name}</s> <span class="tag ${state.tone}">${state.word}</span>` : name}${tags.slice(0, mostTags).map((tag) => html` <span class="tag good">${tag}</span>`)}${more}`
 }
-
-const MOST_TAGS = 8
 
 /** Truncates a publisher's text, which can have any length. */
 export function clipped(text: string, most = 300): string {

@@ -7,6 +7,7 @@ import { ago, type Column, moment, numbers, pager, row, table } from '../../tabl
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
 import type { PageContext } from '../page.js'
+import { blockAddress } from '../repositories/blocks.js'
 import { assessmentBadge } from './assessment.js'
 import { type OpenPackage, pageOf } from './head.js'
 import { removalQuestion, removedSection } from './removal.js'
@@ -21,6 +22,8 @@ interface VersionColumn {
 const PER_PAGE = '25'
 const IN_OVERVIEW = '5'
 const IN_USE = '10'
+/** Only an image with more tags than any pipeline gives has some of them counted instead of named. */
+const TAGS_IN_ROW = 500
 const PICKS = 'picks'
 
 export async function versionsTab(context: PageContext, { version: shown, asked }: OpenPackage): Promise<Html> {
@@ -28,7 +31,12 @@ export async function versionsTab(context: PageContext, { version: shown, asked 
   const { repository, package: name } = shown
   const untagged = (isImage(shown) && query.get('untagged')) || undefined
   const after = query.get('after')
-  const page = await listOf(context, shown, { limit: PER_PAGE, after: after ?? undefined }, untagged !== undefined)
+  const page = await listOf(
+    context,
+    shown,
+    { limit: PER_PAGE, after: after ?? undefined, parts: isImage(shown) ? 'true' : undefined },
+    untagged !== undefined,
+  )
   const wanted = { tab: 'versions', version: asked, untagged }
   const here = { ...wanted, after: after ?? undefined }
   const mayRemove = removes(repository)
@@ -95,7 +103,10 @@ function versionTable(
 ): Html {
   const rows = items.map((one) => {
     const link = html`<a href="${pageOf(shown, one)}">${nameOf(one) || shown.package}</a>`
-    return row(html`${box(one)}${marked(one, link)}${explanation(one)}`, ...columns.map(({ cell }) => cell(one)))
+    return row(
+      html`${box(one)}${marked(one, link, TAGS_IN_ROW)}${explanation(one)}`,
+      ...columns.map(({ cell }) => cell(one)),
+    )
   })
   const first = !isImage(shown) ? 'Version' : items[0]?.tags.length === 0 ? 'Digest' : 'Tag'
   return html`<div class="versions">${table([first, ...columns.map(({ column }) => column)], rows, 'There are none.')}</div>`
@@ -137,7 +148,7 @@ const PULL: VersionColumn = {
 }
 
 function actionsOf(
-  { removes, configures, path }: PageContext,
+  { removes, administers, path }: PageContext,
   shown: PackageVersion,
   one: ListedVersion,
   here: RestQuery,
@@ -145,13 +156,13 @@ function actionsOf(
   const { repository, package: name } = shown
   const rules = `${address.repository(repository)}/rules`
   // Rules name an image by its digest, since its tags move.
-  const block = `${rules}?${queryOf({ new: 'yes', name, versions: isImage(shown) ? one.id : one.version })}`
+  const block = blockAddress(repository, { name, versions: isImage(shown) ? one.id : one.version })
   const users = `/admin/who-uses?${queryOf({ q: `${name}@${isImage(shown) ? one.id : one.version}`, format: shown.format })}`
   const remove = `${path}?${queryOf({ ...here, remove: 'yes' })}&${new URLSearchParams({ pick: one.id })}`
   const link = (text: string, to: string) =>
     html`<a href="${to}" aria-label="${text} ${nameOf(one) || name}">${text}</a>`
   const rule = one.refusal?.rule === 'blocked' ? link('Unblock', rules) : link('Block', block)
-  return html`<span class="row-actions">${link('Who uses it?', users)} ${configures(repository) && rule} ${removes(repository) && one.path !== null && link('Remove', remove)}</span>`
+  return html`<span class="row-actions">${link('Who uses it?', users)} ${administers && rule} ${removes(repository) && one.path !== null && link('Remove', remove)}</span>`
 }
 
 function kindsOfImages({ repository, package: name }: PackageVersion, isUntagged: boolean): Html {

@@ -4,7 +4,7 @@ import { blockedInWords, withShortDigests } from '../../../protocol/rest/shapes/
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { filledValue } from '../../form.js'
 import type { Content, Html } from '../../html.js'
-import { api, type RestReader } from '../../rest.js'
+import { api, queryOf, type RestReader } from '../../rest.js'
 import { address } from '../address.js'
 import type { FormResult, FormSubmission, PageContext } from '../page.js'
 import { formatIn, type RepositoryJson, repositoryOf } from './kinds.js'
@@ -14,6 +14,14 @@ import { inWords } from './sections.js'
 type Block = NonNullable<RepositoryJson['blocked']>[number]
 
 const MOST_DIGESTS = 20
+
+/** The address of the form, with its fields filled in. */
+export function blockAddress(
+  key: string,
+  block: { name: string; versions: string; reason?: string | undefined },
+): string {
+  return `${address.repository(key)}/rules?${queryOf({ new: 'yes', ...block })}`
+}
 
 /** The page of a package links here with its name and versions. */
 export function blockForm(key: string, { forms, query }: PageContext): Html {
@@ -28,7 +36,11 @@ export function blockForm(key: string, { forms, query }: PageContext): Html {
       value: value('versions'),
       hint: 'Such as 1.4.1, or >=1.0 <1.4.2. Empty: all',
     }),
-    fields.text('reason', 'Reason', { required: true, hint: 'Shown to everybody who asks for the version' }),
+    fields.text('reason', 'Reason', {
+      required: true,
+      value: value('reason'),
+      hint: 'Shown to everybody who asks for the version',
+    }),
     fields.more('By licence or checksum', [
       fields.text('licence', 'Licence', { hint: 'Such as AGPL-*' }),
       fields.text('digest', 'SHA-256', { hint: 'The checksum of any of its files' }),

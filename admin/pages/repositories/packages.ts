@@ -9,8 +9,9 @@ import { api, queryOf } from '../../rest.js'
 import { ago, type Column, listing, numbers, pager, row, table } from '../../table.js'
 import { bytes, grouped } from '../../units.js'
 import { address } from '../address.js'
+import { assessmentBadge } from '../packages/assessment.js'
 import { repositorySboms } from '../packages/sbom.js'
-import { nameOf, unlessRefused } from '../packages/version.js'
+import { nameOf, shortened, unlessRefused } from '../packages/version.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { tellMeWhen } from '../people/notification-link.js'
 import { folderContent } from './files.js'
@@ -86,21 +87,22 @@ async function packages(
 ): Promise<Content> {
   const { rest, query, path, nowMs } = context
   const after = query.get('after')
-  const page = { after: after ?? undefined, limit: '50', tags: isPlain ? undefined : 'true' }
+  const page = { after: after ?? undefined, limit: '50', ...(!isPlain && { tags: 'true', assess: 'true' }) }
   const found = await rest.get(api`/repositories/${known.key}/packages`, packageList, { ...wanted, ...page })
   // A node does not know sizes and downloads, and nobody adds them up for a snapshot.
   const hasFigures = !known.snapshot_of && found.items.some((item) => item.bytes !== null)
+  const isAssessed = found.items.some(({ assessed }) => assessed)
   const [first, ...others] = COLUMNS.slice(0, hasFigures ? undefined : 2)
   const rows = found.items.map((item) =>
     row(
       isPlain ? html`<a href="${address.files(known.key, item.package)}">${item.package}</a>` : named(known.key, item),
-      ...(isPlain ? [] : [newest(item), grouped(item.versions)]),
+      ...(isPlain ? [] : [newest(item), ...(isAssessed ? [advisories(item)] : []), grouped(item.versions)]),
       ...others.map(({ sort }) => cell(item, sort, nowMs)),
     ),
   )
   const columns = [
     first ? heading({ ...first, text: isPlain ? 'File' : first.text }, wanted, path) : '',
-    ...(isPlain ? [] : ['Newest version', numbers('Versions')]),
+    ...(isPlain ? [] : ['Newest version', ...(isAssessed ? ['Its advisories'] : []), numbers('Versions')]),
     ...others.map((column) => heading(column, wanted, path)),
   ]
   const part = wanted.name ?? wanted.prefix
@@ -127,6 +129,13 @@ function newest({ version, refusal, tags = [] }: ListedPackage): Content {
   const others = tags.join() === 'latest' ? [] : tags.filter((tag) => tag !== version)
   const shown = others.slice(0, SHOWN_TAGS).map((tag) => html`<span class="tag">${tag}</span> `)
   return html`${unlessRefused(refusal, nameOf({ version, tags: [] }))}${shown.length > 0 && html` <div>${shown}${others.length > SHOWN_TAGS && '…'}</div>`}`
+}
+
+/** A public package is assessed at its newest version that is stored here. */
+function advisories({ assessed, version }: ListedPackage): Content {
+  if (!assessed) return '—'
+  const other = assessed.version !== version && html` <small>in ${shortened(assessed.version)}</small>`
+  return html`${assessmentBadge(assessed.assessment)}${other}`
 }
 
 function cell(item: ListedPackage, sort: Sort, nowMs: number): Content {

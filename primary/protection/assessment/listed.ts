@@ -61,7 +61,7 @@ async function versionInUse(
   reader: Principal,
 ): Promise<AssessedVersion | undefined> {
   const format = formats.find((one) => one.name === repository.format)
-  if (!format || format.isPlain) return undefined
+  if (!format || format.isPlain || repository.type === 'virtual') return undefined
   const { compare, path, release } = format.grammar ?? {}
   const seesAll = gate.maySeeMetadataBelow(reader, repository, (path ? path(name) : name) ?? '') === true
   const isChosen = repository.type === 'remote' && !isAsked && seesAll && !format.parts && !release

@@ -27,6 +27,8 @@ export interface PackageListRequest {
 }
 
 export interface PackageListItem {
+  /** The member of a virtual repository that has the package, or else the repository that is listed. */
+  record: RepositoryRecord
   entry: CatalogueEntry
   use: SizeAndDownloads | undefined
   /** Why nobody can get any version. */
@@ -78,7 +80,12 @@ export async function listPackages(
   const { found, last } = await shownPage(limit, next, show)
   const uses = await usesOf(parts.packageUses, view, found)
   return {
-    items: found.map(({ entry, refusal }, i) => ({ entry, refusal, use: uses[i] })),
+    items: found.map(({ record: holder = record, entry, refusal }, i) => ({
+      record: holder,
+      entry,
+      refusal,
+      use: uses[i],
+    })),
     next: last ? cursorAt([last.value, last.name]) : null,
     isComplete,
   }
@@ -160,7 +167,7 @@ function comparison(isDescending: boolean): (a: Place, b: Place) => number {
   return (a, b) => direction * (a.value - b.value || byBytes(a.name, b.name))
 }
 
-interface ShownRow extends PackageListItem {
+interface ShownRow extends Omit<PackageListItem, 'record'> {
   record: RepositoryRecord | undefined
 }
 

@@ -271,7 +271,7 @@ export class CatalogueView {
 }
 
 /** A part needs those files of the whole version whose digests its entry names. */
-function needsOfPart({ meta }: VersionRecord, ofWhole: readonly string[]): string[] {
+export function needsOfPart({ meta }: VersionRecord, ofWhole: readonly string[]): string[] {
   return ofWhole.filter((path) => meta.includes(path.slice(path.lastIndexOf('/') + 1)))
 }
 

@@ -15,6 +15,7 @@ import { firstTags } from '../../registry/catalogue/first-tags.js'
 import { listPackages } from '../../registry/catalogue/list.js'
 import { newestFirst } from '../../registry/catalogue/newest.js'
 import type { ShownVersion } from '../../registry/catalogue/reader.js'
+import { taggedParts } from '../../registry/catalogue/tagged-parts.js'
 import { CatalogueView, type KnownPackage } from '../../registry/catalogue/view.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { pace } from '../../runtime/reading/pace.js'
@@ -47,6 +48,7 @@ export function packageEndpoints(reads: ReadOptions) {
         prefix: z.string().max(1024).optional(),
         name: z.string().max(1024).default('').meta({ description: 'A part of the name' }),
         tags: z.enum(['true', 'false']).default('false').meta({ description: 'Whether to name tags, too' }),
+        assess: z.enum(['true', 'false']).default('false').meta({ description: 'Adds what advisories say' }),
         after,
         limit,
       }),
@@ -60,6 +62,13 @@ export function packageEndpoints(reads: ReadOptions) {
         const view = CatalogueView.ofStored(reads, repository, principal)
         const tags =
           query.tags === 'true' ? await Promise.all(items.map(({ entry }) => firstTags(view, entry.name))) : []
+        const listed = items.map(({ record, entry }) => ({
+          repository: record,
+          name: entry.name,
+          version: entry.version,
+          isAsked: false,
+        }))
+        const assessed = query.assess === 'true' ? await reads.listedFindings?.ofPackages(listed, principal) : undefined
         return {
           items: items.map(({ entry, use, refusal }, i) => ({
             package: entry.name,
@@ -72,6 +81,7 @@ export function packageEndpoints(reads: ReadOptions) {
             bytes: use?.bytes ?? null,
             downloads: use?.downloads ?? null,
             refusal: refusal ? refusalJson(refusal) : null,
+            ...(assessed?.[i] && { assessed: assessed[i] }),
           })),
           next,
           is_complete: isComplete,
@@ -89,7 +99,9 @@ export function packageEndpoints(reads: ReadOptions) {
       handle: async ({ repository, principal, query }) => {
         const known = await requirePackage(reads, repository, principal, query)
         const { entry, versions, newest, unknownTags, refused } = known
-        const named = versions.flatMap(({ label, tags }) => tags.map((tag): [string, string] => [tag, label]))
+        const named = [...versions, ...(await taggedParts(reads, known)).filter(({ refusal }) => !refusal)].flatMap(
+          ({ label, tags }) => tags.map((tag): [string, string] => [tag, label]),
+        )
         return {
           repository: repository.key,
           format: repository.format,
@@ -115,6 +127,10 @@ export function packageEndpoints(reads: ReadOptions) {
           description:
             'Only versions with tags, beginning with the one that people mean by default; or only those without',
         }),
+        parts: z.enum(['true', 'false']).default('false').meta({
+          description:
+            'Also the parts of other versions that have tags of their own, such as the image for one platform',
+        }),
         stored: z.enum(['true', 'false']).default('false').meta({
           description: 'Only versions of which a file is stored here. Only the primary knows them',
         }),
@@ -129,7 +145,8 @@ export function packageEndpoints(reads: ReadOptions) {
         const known = await requirePackage(reads, repository, principal, query)
         const { view, entry, unknownTags } = known
         const stored = query.stored === 'true' && (await reads.listedFindings?.storedVersions(view, entry.name))
-        const all = allVersions(known).filter(({ record }) => stored === false || stored?.has(record.version))
+        const parts = query.parts === 'true' ? await taggedParts(reads, known) : []
+        const all = allVersions(known, parts).filter(({ record }) => stored === false || stored?.has(record.version))
         const sorted = withTags(newestFirst(all, view.format?.grammar), query.tagged, known.newest)
         const start = startOf(sorted, query.after)
         const page = sorted.slice(start, start + query.limit)
@@ -219,16 +236,18 @@ async function requirePackage(
 }
 
 /** In order of publication. */
-function allVersions({ versions, refused }: KnownPackage): readonly ShownVersion[] {
-  if (refused.length === 0) return versions
+function allVersions({ versions, refused }: KnownPackage, parts: readonly ShownVersion[]): readonly ShownVersion[] {
+  if (refused.length + parts.length === 0) return versions
   const timeOf = ({ record }: ShownVersion) => Date.parse(record.publishedAt) || 0
-  return [...versions, ...refused].sort((a, b) => timeOf(a) - timeOf(b))
+  return [...parts, ...versions, ...refused].sort((a, b) => timeOf(a) - timeOf(b))
 }
 
 function withTags(sorted: ShownVersion[], tagged: 'true' | 'false' | undefined, newest: ShownVersion): ShownVersion[] {
   if (tagged === undefined) return sorted
   const wanted = sorted.filter(({ tags }) => tags.length > 0 === (tagged === 'true'))
-  return wanted.sort((a, b) => Number(b === newest) - Number(a === newest))
+  // A signature is tagged with the digest of what it signs, and interests people least.
+  const rank = (one: ShownVersion) => (one === newest ? 0 : /^sha\d+-[0-9a-f]{64}/.test(one.label) ? 2 : 1)
+  return wanted.sort((a, b) => rank(a) - rank(b))
 }
 
 export function noPackage({ key }: RepositoryRecord, what: string): RegistryError {

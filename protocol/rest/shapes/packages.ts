@@ -76,6 +76,10 @@ const listedPackageShape = z
     bytes: z.number().nullable().meta({ description: 'Null at nodes' }),
     downloads: z.number().nullable().meta({ description: 'Null at nodes' }),
     refusal: refusalShape.nullable().meta({ description: 'Why no version may be used at the moment' }),
+    assessed: z.object({ version: z.string(), assessment: briefAssessmentShape }).optional().meta({
+      description:
+        'With `assess=true`, at the primary. For a public package, this is the newest version that is stored here',
+    }),
   })
   .meta({ id: 'ListedPackage' })
 
