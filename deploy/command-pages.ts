@@ -26,6 +26,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'protection/rules': ['rule'],
   'protection/trying-rules': ['rule report', 'rule enforce', 'rule stopped'],
   'protection/start': ['protection'],
+  'protection/severities': ['protection counts', 'protection versions'],
   'protection/minimum-age': ['safeguards'],
   'protection/quarantine': ['quarantine'],
   'protection/advisories': ['advisory'],

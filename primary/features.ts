@@ -35,6 +35,7 @@ import { inventoryFeature } from './protection/inventory/feature.js'
 import { protectionOverviewFeature } from './protection/overview/feature.js'
 import { rulesFeature } from './protection/rules/feature.js'
 import { sbomFeature } from './protection/sbom/feature.js'
+import { severitiesFeature } from './protection/severities/feature.js'
 import { signaturesFeature } from './protection/signatures/feature.js'
 import { whoUsesFeature } from './protection/who-uses/feature.js'
 import { contentFeature } from './storage/content/feature.js'
@@ -82,6 +83,7 @@ export const FEATURES = new PrimaryFeatures<GivenParts>()
   .add(assessmentFeature)
   .add(sbomFeature)
   .add(protectionOverviewFeature)
+  .add(severitiesFeature)
   .add(releasesFeature)
   .add(retentionFeature)
   .add(rescueFeature)

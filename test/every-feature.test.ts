@@ -54,6 +54,7 @@ const QUICK_TESTS: Record<string, string> = {
   'protection/overview': 'protection',
   'protection/rules': 'rules',
   'protection/sbom': HERE,
+  'protection/severities': 'danger',
   'protection/signatures': HERE,
   'protection/assessment': HERE,
   'protection/who-uses': HERE,

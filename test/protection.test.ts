@@ -86,7 +86,7 @@ describe('the area Protection', () => {
 
   it('an empty registry shows the first steps, and says that nothing is on', async () => {
     assert.match((await session.get('/')).text, /First steps.*href="\/admin\/protection\/start"/s)
-    assert.match(await admin.run('protection'), /^Malware: off\n.*Not covered: No source of advisories covers .*npm/s)
+    assert.match(await admin.run('protection'), /^Malware: off\n.*Not covered: No source of advisories covers .*npm/ms)
     assert.equal((await guard('minimum_age')).state, 'off')
     assert.equal(await admin.run('protection inbox'), 'Nothing waits for you\n')
   })
@@ -169,7 +169,7 @@ describe('the area Protection', () => {
     assert.match((await inboxOf(admin)).join('\n'), /emergency stop is still on: .* UTC, except for @acme\/\*\.$/m)
     assert.match(
       (await session.get('/')).text,
-      /Waiting for you.*MAL-0000-2.*emergency stop is still on.*moss@1\.0\.0/s,
+      /Danger: malware in use.*MAL-0000-2.*Waiting for you.*emergency stop is still on.*moss@1\.0\.0/s,
     )
     assert.match((await session.get('/browse/reviewed/rules')).text, /"tag bad">quarantined</)
     assert.match(await reviewer.refused('protection'), /^4 /)

@@ -53,6 +53,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/projects': 'people/projects',
   '/admin/projects/*/retention': 'repositories/retention',
   '/admin/projects/*/service-accounts': 'people/service-accounts',
+  '/admin/protection/severities': 'protection/severities',
   '/admin/protection': 'protection/start',
   '/admin/releases': 'repositories/promotion',
   '/admin/releases/*/sbom': 'protection/sbom',

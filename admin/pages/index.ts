@@ -38,8 +38,10 @@ import { rightPages } from './people/rights.js'
 import { rolePages } from './people/roles.js'
 import { tokenPages } from './people/tokens.js'
 import { userPages } from './people/users.js'
+import { blockPages } from './protection/block.js'
 import { inboxPages } from './protection/inbox.js'
 import { protectionPages } from './protection/overview.js'
+import { severityPages } from './protection/severities.js'
 import { startPages } from './protection/start.js'
 import { unreadPages } from './protection/unread.js'
 import { releaseListPages } from './releases/list.js'
@@ -124,6 +126,8 @@ export const areas: readonly Area[] = [
       ...protectionPages,
       ...startPages,
       ...unreadPages,
+      ...severityPages,
+      ...blockPages,
       ...advisoryPages,
       ...inboxPages,
       ...whoUsesPages,

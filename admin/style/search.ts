@@ -26,6 +26,11 @@ mark { background: var(--wait-ground); color: inherit; border-radius: .15rem; bo
 .facets a[aria-current] { background: var(--accent-ground); font-weight: 600; }
 .facets a[aria-current]::after { content: '\\D7' / ''; }
 @media (min-width: 56rem) { .searched { grid-template-columns: minmax(0, 52rem) 16rem; } }
+.used { max-width: 52rem; margin: 0 0 1.25rem; }
+.used h2 { font-size: .9375rem; }
+.used .elsewhere { display: grid; }
+.used .elsewhere a { overflow-wrap: anywhere; }
+.used .elsewhere small { display: block; }
 .elsewhere { list-style: none; display: flex; flex-wrap: wrap; gap: .5rem; margin: 0 0 1rem; padding: 0; }
 .elsewhere a { display: block; padding: .3rem .7rem; background: var(--card); border: 1px solid var(--line); border-radius: .4rem; text-decoration: none; }
 .elsewhere a:hover { border-color: var(--accent); }

@@ -1,10 +1,12 @@
 /** `cairn protection …`: what protects the registry, what waits for a person, and a sensible start. */
 import type { Command } from 'commander'
-import { listOf, printable } from '../client.js'
+import { RegistryError } from '../../protocol/runtime/errors.js'
+import { listOf, PRIMARY_TOO_OLD, printable } from '../client.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
 import { commandGroup, rest } from './rest.js'
+import { countsCommand, countsText, ONLY_REPOSITORY, versionsCommand } from './severities.js'
 
 type ListedGuard = ItemOf<'GET /protection'>
 type JudgedCount = NonNullable<ListedGuard['observed']>[number]
@@ -13,7 +15,9 @@ const STATES: Readonly<Record<string, string>> = { on: 'on', reports: 'only repo
 const NAMED_REPOSITORIES = 6
 
 export function protectionCommand(terminal: Terminal): Command {
-  return commandGroup('protection', 'show which guards are on, and what they do not cover', terminal, [
+  return commandGroup('protection', 'show the versions by severity, and which guards are on', terminal, [
+    countsCommand(terminal),
+    versionsCommand(terminal),
     rest('inbox', 'GET /protection/inbox', {
       summary: 'list what waits for your decision',
       says: ({ items }) =>
@@ -47,13 +51,27 @@ export function protectionCommand(terminal: Terminal): Command {
 }
 
 function showCommand(terminal: Terminal): Command {
-  return clientCommand('show', 'list the guards with their gaps; this is the default')
-    .option('--repository <key>', 'only this repository and its members')
+  return clientCommand(
+    'show',
+    'count the versions by severity, and list the guards with their gaps; this is the default',
+  )
+    .option('--repository <key>', ONLY_REPOSITORY)
     .action(async (flags: ClientFlags & { repository?: string }) => {
       const query = { repository: flags.repository }
-      const guards = await (await connect(flags, terminal)).all('GET /protection', { query }, Infinity)
-      print(terminal, flags, guards, () => guards.map(guardText).join('\n\n'))
+      const client = await connect(flags, terminal)
+      const guards = await client.all('GET /protection', { query }, Infinity)
+      const counted = flags.json
+        ? undefined
+        : await client.call('GET /protection/severities', { query }).catch(ifOlderPrimary)
+      print(terminal, flags, guards, () =>
+        [...(counted ? [countsText(counted)] : []), ...guards.map(guardText)].join('\n\n'),
+      )
     })
+}
+
+/** A primary of the previous version has no counts. */
+function ifOlderPrimary(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.code === PRIMARY_TOO_OLD)) throw error
 }
 
 /** With many repositories, only those with missing data are named. */

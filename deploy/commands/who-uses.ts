@@ -4,6 +4,7 @@ import { basename } from 'node:path'
 import { type Command, Option } from 'commander'
 import type { z } from 'zod'
 import { labelOf } from '../../protocol/format/reason.js'
+import { placesInWords } from '../../protocol/rest/shapes/place-words.js'
 import { REFUSAL_WORDS } from '../../protocol/rest/shapes/refusal-words.js'
 import type { blockedShape, whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { listOf } from '../client.js'
@@ -20,6 +21,7 @@ type Uses = z.output<typeof whoUsesShape>
 interface WhoUsesFlags extends ClientFlags {
   format?: string
   limit: number
+  exact?: boolean
   exitCode?: boolean
   block?: string
   unblock?: boolean
@@ -38,6 +40,7 @@ export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void
   return clientCommand('who-uses', 'show where a version is stored, what needs or contains it, and who downloaded it')
     .argument('<what>', 'NAME, NAME@VERSIONS, or the id of an advisory')
     .option('--format <format>', 'only packages of this format')
+    .option('--exact', 'the name is meant as it is written, so similar names do not prevent an all-clear')
     .option('--limit <count>', 'longest list', wholeNumber(1, 10_000), 1000)
     .addOption(
       new Option('--exit-code', 'end with 8 if a use is found, and with 9 if that is not known').conflicts([
@@ -57,7 +60,12 @@ export function whoUsesCommand(terminal: Terminal, ended: (code: number) => void
       // Loaded only here, so that other commands start quickly.
       const { whoUsesShape: shape, blockedShape: replyShape } = await import('../../protocol/rest/shapes/who-uses.js')
       const client = await connect(flags, terminal)
-      const query = { q, limit: flags.limit, format: flags.format || undefined }
+      const query = {
+        q,
+        limit: flags.limit,
+        format: flags.format || undefined,
+        exact: flags.exact ? ('true' as const) : undefined,
+      }
       const found = await client.call('GET /who-uses', { query })
       // A primary of the previous version sends only the former names.
       const builds = listOf(found.builds).map((build) => ({ ...build, inputs: build.inputs ?? build.took }))
@@ -166,7 +174,14 @@ function usesText(uses: Uses): string {
     uses.has_more && 'A list was cut; see --limit.',
     !uses.is_complete && uses.gaps.length === 0 && 'The newest versions are still being read; ask again soon.',
   ].filter(Boolean)
-  return [...lists, ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n')
+  const similar = list(['SIMILAR NAME', 'FORMAT', 'WHERE'], uses.similar, (one) => [
+    one.q,
+    one.format,
+    placesInWords(one),
+  ])
+  // Somebody who has found the package needs no other names in front of the answer.
+  const tables = uses.outcome === 'found' ? [...lists, similar] : [similar, ...lists]
+  return [...tables.flat(), ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n')
 }
 
 export function lockFileCommand(terminal: Terminal): Command {

@@ -146,6 +146,8 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   '/admin/stages/{name}': { shows: 'authenticated', does: all('administrator', 'save remove') },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/protection': { shows: 'auditor', does: {} },
+  '/admin/protection/block': { shows: 'authenticated', does: { block: 'administrator' } },
+  '/admin/protection/severities/{severity}': { shows: 'auditor', does: {} },
   '/admin/protection/inbox': { shows: 'authenticated', does: {} },
   '/admin/protection/start': { shows: 'auditor', does: { start: 'administrator' } },
   '/admin/protection/unread/{key}': { shows: 'auditor', does: {} },
@@ -340,6 +342,7 @@ const PARAMETERS: Record<string, string> = {
   path: 'somebody',
   key: PROJECT,
   repository: 'mine',
+  severity: 'high',
 }
 const FIELDS = new URLSearchParams({ csrf: 'proof', of: 'something', sure: 'yes' })
 for (const name of ['name', 'username', 'user', 'group', 'key', 'member']) FIELDS.set(name, 'someone')

@@ -113,6 +113,7 @@ const ASKS: Record<string, Asks> = {
   'releases.promote': 'authenticated',
   'releases.roll_back': 'authenticated',
   'who_uses.get': 'authenticated',
+  'who_uses.names': 'authenticated',
   'who_uses.containers': 'anyone',
   'builds.record': 'authenticated',
   'builds.record_info': 'authenticated',
@@ -190,6 +191,7 @@ const ASKS: Record<string, Asks> = {
 const PARAMETERS = {
   username: 'banned',
   kind: 'garbage',
+  severity: 'high',
   name: 'somebody',
   id: 'some-id',
   member_key: 'theirs',

@@ -140,7 +140,7 @@ describe('blocks and dependencies in the assessment of a version', () => {
       }
     assert.match(await admin.run('explain mirror py-worm@1.0.0'), /^No: .*blocked as malware \(MAL-0000-3\)/)
     await staged.fleet.api('DELETE', '/api/v1/repositories/channel?force=true')
-    await until(async () => /MAL-0000-3 is inside sdk@1\.0\.0\./.test(await admin.run('protection inbox')))
+    await until(async () => /MAL-0000-3 is still served inside sdk@1\.0\.0\./.test(await admin.run('protection inbox')))
 
     await admin.run(
       `advisory allow MAL-0000-3 --reason examined --until ${new Date(Date.now() + 9 * DAY_MS).toISOString()}`,

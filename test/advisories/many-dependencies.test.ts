@@ -9,7 +9,6 @@ import {
   addDependencies,
   type DependencyRelation,
   type DependencyRow,
-  keysEndingWith,
 } from '../../primary/protection/who-uses/dependency-table.js'
 import { latestDownloadsOf } from '../../primary/protection/who-uses/download-stats.js'
 import { SavedLockFiles } from '../../primary/protection/who-uses/lock-files.js'
@@ -70,22 +69,6 @@ describe('a large table of dependencies', () => {
       'There are too many npm dependencies to check that all are stored here',
     ])
     assert.ok(queries < 10, `${queries} queries`)
-  })
-
-  it('finds the groups of an artifact in the given repositories only', async () => {
-    await addDependencies(database.pool, [
-      row('is', 'maven a:core', 'hidden'),
-      row('is', 'maven b:core', 'hidden'),
-      row('needs', 'maven b:core'),
-      row('is', 'maven c:hardcore'),
-      row('is', 'maven d:core'),
-      row('is', 'maven e:core'),
-      row('is', 'pypi f:core'),
-    ])
-    const keys = (limit: number) =>
-      keysEndingWith(database.pool, { prefix: 'maven ', suffix: ':core' }, [record.scope], limit)
-    assert.deepEqual(await keys(10), ['maven b:core', 'maven d:core', 'maven e:core'])
-    assert.deepEqual(await keys(2), ['maven b:core', 'maven d:core'])
   })
 
   it('yields the uses in all repositories in bounded batches, also those that follow from another repository', async () => {

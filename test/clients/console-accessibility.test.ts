@@ -35,6 +35,8 @@ const ABSENT = [
   '/admin/trust-rules/{name}',
   // Only a list that is too long for the tab Rules leads there.
   '/browse/{repository}/withheld',
+  // Only malware inside a served version leads there.
+  '/admin/protection/block',
   // Only a version that was not read whole leads there, so the test opens it by its address.
   '/admin/protection/unread/{key}',
 ]

@@ -31,6 +31,7 @@ import type { Advisories } from '../../primary/protection/advisories/advisories.
 import type { Inventory } from '../../primary/protection/inventory/inventory.js'
 import type { RulesInForce } from '../../primary/protection/rules/in-force.js'
 import type { RuleBook } from '../../primary/protection/rules/rule-book.js'
+import type { SeverityCensus } from '../../primary/protection/severities/census.js'
 import type { SignatureVerdicts } from '../../primary/protection/signatures/verdicts.js'
 import type { WhoUses } from '../../primary/protection/who-uses/open.js'
 import { primaryApi, primaryEndpoints } from '../../primary/rest.js'
@@ -796,6 +797,7 @@ async function build({ pool }: TestDatabase) {
     warnings: async () => [],
     doctor: async () => [],
     protection: { guards: async () => [], inbox: async () => [] },
+    severityCensus: over({}) as SeverityCensus,
     reports: over({}) as UsageReports,
     upstreams: over({}) as UpstreamEndpointsParts['upstreams'],
     jobs: new Jobs({ pool, log: { info: () => undefined, warn: () => undefined }, nowMs: Date.now }),

@@ -7,6 +7,7 @@ import { moment, row, table } from '../../table.js'
 import { count } from '../../units.js'
 import { advisoryLink, severityTag } from '../advisories/words.js'
 import type { PageContext } from '../page.js'
+import { blockAddress } from '../repositories/blocks.js'
 import { brief } from '../repositories/sections.js'
 import { ignoreRefusal } from './refusal.js'
 import { clipped } from './version.js'
@@ -51,12 +52,21 @@ export function malwareInside(assessment: ShownAssessment | undefined): ShownFin
   return assessment?.findings.filter(({ severity, relation }) => severity === 'malware' && relation !== 'itself') ?? []
 }
 
-export function malwareWarning({ visitor }: PageContext, assessment: ShownAssessment | undefined): Content {
+export function malwareWarning(
+  { visitor, administers }: PageContext,
+  assessment: ShownAssessment | undefined,
+): Content {
   const [first, ...others] = malwareInside(assessment)
-  if (!first) return undefined
+  if (!assessment || !first) return undefined
+  const { repository, package: name, version: versions, blocks } = assessment
   const users =
     visitor.principal.user && html` <a href="/admin/who-uses?${queryOf({ q: first.id })}">Who else uses it?</a>`
-  return html`<p class="problem" role="alert"><strong>This version ${verbOf(first)} malware:</strong> ${first.package} ${first.version} (${advisoryLink(first.id)})${others.length > 0 && ` and ${others.length} more`}.${users}</p>`
+  const reason = `It ${verbOf(first)} the malware ${first.id}`
+  const block =
+    administers &&
+    !blocks.some(({ relation }) => relation === 'itself') &&
+    html`<a class="way stop" href="${blockAddress(repository, { name, versions, reason })}">Block this version</a>`
+  return html`<div class="problem malware" role="alert"><p><strong>This version ${verbOf(first)} malware:</strong> ${first.package} ${first.version} (${advisoryLink(first.id)})${others.length > 0 && ` and ${others.length} more`}.${users}</p>${block}</div>`
 }
 
 export function blockedInside(assessment: ShownAssessment | undefined): ShownAssessment['blocks'] {

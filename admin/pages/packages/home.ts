@@ -14,6 +14,7 @@ import { inboxSection } from '../protection/inbox.js'
 import { firstSteps } from './first-steps.js'
 import { searchBox } from './search.js'
 import { smallClientPages } from './small-client.js'
+import { shortened } from './version.js'
 
 type NewPackage = Omit<z.output<typeof publishList>['items'][number], 'published_at'> & { published_at: string | null }
 type Popular = z.output<typeof popularList>['items'][number]
@@ -37,7 +38,7 @@ export const homePages: readonly AdminPage[] = [
       const [popular, newest, inbox, attention] = await Promise.all([
         rest.find(api`/popular-packages`, popularList, { limit: String(SHOWN_POPULAR) }),
         newestOf(rest),
-        visitor.session && inboxSection(rest),
+        visitor.session && inboxSection(rest, administers),
         audits && attentionLine(rest),
       ])
       const used = [...(popular?.items ?? []), ...newest.items].map(({ repository }) => repository)
@@ -73,7 +74,7 @@ function newSection(
   const lines = items.map(
     ({ repository, format, package: name, title, version, published_by: by, published_at: at, review }) => {
       const link = html`<a href="${address.package(repository, name, version)}">${title}</a>`
-      return html`<li>${signOf(format)}<p>${link} ${version} ${review && REVIEWS[review]}<small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
+      return html`<li>${signOf(format)}<p>${link} ${shortened(version)} ${review && REVIEWS[review]}<small>${by !== null && `by ${by} `}in ${repository}</small></p><small>${ago(at, nowMs)}</small></li>`
     },
   )
   const content = lines.length > 0 && html`<section><h2>New</h2><ul class="rows">${lines}</ul></section>`

@@ -17,7 +17,8 @@ import { advisoryPath } from '../advisories/words.js'
 import type { AdminPage, PageContext } from '../page.js'
 import { assessmentBadge } from './assessment.js'
 import { marked } from './marked.js'
-import { clipped, unlessRefused } from './version.js'
+import { usedNameLinks } from './similar-names.js'
+import { clipped, shortened, unlessRefused } from './version.js'
 
 type FoundPackage = z.output<typeof foundPackageShape>
 type PackageGroup = [FoundPackage, ...FoundPackage[]]
@@ -87,7 +88,8 @@ async function results(wanted: RestQuery, context: PageContext): Promise<Html> {
   const kept = Object.entries(filters).map(
     ([name, value]) => value && html`<input type="hidden" form="search" name="${name}" value="${value}">`,
   )
-  const others = after === null && q !== undefined && (await places(q, context))
+  const others = after === null &&
+    q !== undefined && [await places(q, context), await usedNameLinks(q, found.items.length > 0, context)]
   const none = found.is_complete ? nothing(wanted, context) : nothingSoFar()
   const empty = found.notice === undefined ? none : noAdvisorySearch(q ?? '', context)
   if (!found.counts || found.items.length === 0) return html`${kept}${others}${empty}${syntax()}`
@@ -166,7 +168,7 @@ function item([one, ...promoted]: PackageGroup, q: string, { nowMs, formatOf }: 
   const badge =
     assessed &&
     html` ${inUse !== undefined && html`<small>${inUse} is in use:</small> `}${assessmentBadge(assessed.assessment)}`
-  return html`<li><a href="${link}">${marked(one.title, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, version)}${badge}
+  return html`<li><a href="${link}">${marked(one.title, q, { isName: true })}</a> ${version !== '' && unlessRefused(refusal, shortened(version))}${badge}
 ${description !== null && html`<p>${marked(description, q, { isName: false })}</p>`}${path !== null && html`<p><code>${path}</code></p>`}<p class="about">${facts.map((fact) => html`<span>${fact ?? undefined}</span> `)}</p></li>
 `
 }

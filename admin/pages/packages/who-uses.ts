@@ -15,13 +15,14 @@ import { inWords } from '../repositories/sections.js'
 import { gapsOf } from './assessment.js'
 import { buildLink, outputLinks } from './builds.js'
 import { containerSections, imagesByTag, versionLink } from './containers.js'
+import { similarNames } from './similar-names.js'
 
 type Uses = z.output<typeof whoUsesShape>
 
 const PATH = '/admin/who-uses'
 /** Seven lists of this length stay below the size that a page may have. */
 const SHOWN = 50
-const EXAMPLES = html`<p class="note">Such as <code>left-pad@1.3.0</code>, <code>requests &lt;2.31</code> or <code>MAL-2026-1234</code>.</p>`
+const EXAMPLES = html`<p class="note">Such as <code>log4j</code>, <code>left-pad@1.3.0</code>, <code>requests &lt;2.31</code> or <code>MAL-2026-1234</code>.</p>`
 
 const whoUses: AdminPage = {
   path: PATH,
@@ -92,9 +93,22 @@ async function savedLockFiles({ rest, query, path, nowMs }: PageContext): Promis
 function answer(q: string, uses: Uses, context: PageContext): Content {
   const { advisories, dependents, indirect_dependents: indirect, builds, lock_files: lockFiles, projects } = uses
   const section = (title: string, content: Content) => html`<section><h2>${title}</h2>${content}</section>`
+  const similar = similarNames(uses, context)
+  const isMiss = uses.outcome === 'unknown' && uses.similar.length > 0 && foundInWords(uses).length === 0
+  if (isMiss)
+    return [
+      html`<p role="status"><strong>No use of exactly ${q} was found, but packages with similar names are in use.</strong></p>`,
+      similar,
+      caveats(uses),
+      context.administers &&
+        uses.formats.length === 1 &&
+        html`<details class="more"${context.forms.typed('block') && html` open`}><summary>Block exactly ${q}</summary>${blocking(q, uses, context)}</details>`,
+      uses.downloaders?.length ? section('Who downloaded it', downloaderTable(uses, context)) : undefined,
+    ]
   return [
     advisories.map((one) => html`<p><strong>${one.id}</strong> (${one.severity}): ${one.summary}</p>`),
     html`<p role="status"><strong>${summary(uses)}</strong></p>`,
+    uses.outcome !== 'found' && similar,
     caveats(uses),
     context.administers && blocking(q, uses, context),
     projects.length > 0 &&
@@ -106,10 +120,18 @@ function answer(q: string, uses: Uses, context: PageContext): Content {
     builds.length > 0 && section('Builds that used it', buildTable(uses, context)),
     lockFiles.length > 0 && section('Lock files that name it', lockFileTable(uses, context)),
     context.audits && section('Who downloaded it', downloaderTable(uses, context)),
+    uses.outcome === 'found' && similar,
   ]
 }
 
 function summary(uses: Uses): string {
+  const found = foundInWords(uses)
+  if (uses.outcome === 'clean') return 'Nothing that you may see has, needs or contains it.'
+  if (found.length === 0) return 'No use was found, but it is not known whether there is one.'
+  return `${uses.outcome === 'found' ? 'Found' : 'Perhaps'} ${inWords(found)}.`
+}
+
+function foundInWords(uses: Uses): string[] {
   const {
     held,
     images,
@@ -128,12 +150,9 @@ function summary(uses: Uses): string {
     [builds, 'build', 'builds'],
     [lockFiles, 'lock file', 'lock files'],
   ] as const
-  const found = lists.flatMap(([{ length }, one, many]) =>
+  return lists.flatMap(([{ length }, one, many]) =>
     length === 0 ? [] : `${hasMore && length === SHOWN ? 'at least ' : ''}${count(length, one, many)}`,
   )
-  if (uses.outcome === 'clean') return 'Nothing that you may see has, needs or contains it.'
-  if (found.length === 0) return 'No use was found, but it is not known whether there is one.'
-  return `${uses.outcome === 'found' ? 'Found' : 'Perhaps'} ${inWords(found)}.`
 }
 
 function caveats({ gaps, examined, has_more, unread_images, unread_packages, silent_nodes }: Uses): Content {

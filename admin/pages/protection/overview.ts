@@ -1,4 +1,4 @@
-/** The page that answers "what protects us, and is it on?": a row for each guard, with what it stopped and what it does not cover. */
+/** The page Protection: malware in use, the counts by severity, and below them each guard, with what it stopped and what it does not cover. */
 import { type GuardRow, guardList } from '../../../protocol/rest/shapes/protection.js'
 import { type Content, type Html, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -6,7 +6,8 @@ import { ago, numbers, row, table } from '../../table.js'
 import { count, grouped } from '../../units.js'
 import { address } from '../address.js'
 import type { AdminPage } from '../page.js'
-import { inboxSection } from './inbox.js'
+import { inboxParts } from './inbox.js'
+import { severitySection } from './severities.js'
 import { START_PATH } from './start.js'
 
 /** Longer lists continue in a closed section. */
@@ -22,15 +23,19 @@ export const protectionPages: readonly AdminPage[] = [
   {
     path: '/admin/protection',
     link: { text: 'Overview', for: 'auditor' },
-    show: async ({ rest, query, nowMs, administers }) => {
+    show: async (context) => {
+      const { rest, query, nowMs, administers } = context
       const repository = query.get('repository') || undefined
       const { items } = await rest.get(api`/protection`, guardList, { repository })
-      const inbox = await inboxSection(rest)
+      const [{ danger, waiting }, severities] = await Promise.all([
+        inboxParts(rest, administers),
+        severitySection(context, repository),
+      ])
       const isUnstarted = items.some(({ guard, state }) => state === 'off' && STARTED.includes(guard))
       return {
         title: repository === undefined ? 'Protection' : `Protection of ${repository}`,
         ...(administers && isUnstarted && { create: { text: 'Start protection', path: START_PATH } }),
-        content: html`${inbox}<ul class="guards">${items.map((guard) => guardItem(guard, nowMs))}</ul>`,
+        content: html`${danger}${severities}${waiting}<section><h2>Guards</h2><div class="guards">${items.map((guard) => guardItem(guard, nowMs))}</div></section>`,
       }
     },
   },
@@ -44,9 +49,9 @@ function guardItem(
   nowMs: number,
 ): Html {
   const { text, look } = STATES[state]
-  return html`<li><div><h2><a href="${page}">${title}</a></h2><span class="state ${look}">${text}</span></div>
-<div><p>${summary}</p>${whereList(repositories)}${observedList(observed)}${stoppedList(stopped, nowMs)}</div>
-<div>${gapList(gaps)}</div></li>`
+  return html`<details><summary>${title} ${gaps.length > 0 && html`<small>${count(gaps.length, 'gap')}</small> `}<span class="state ${look}">${text}</span></summary>
+<div><p>${summary}</p>${whereList(repositories)}${observedList(observed)}${stoppedList(stopped, nowMs)}${gapList(gaps)}
+<p><a href="${page}" aria-label="Details and settings: ${title}">Details and settings</a></p></div></details>`
 }
 
 function whereList(keys: readonly string[]): Content {

@@ -97,6 +97,17 @@ export class Advisories {
     )
   }
 
+  /** Resolves when the table of stored versions has the findings of all versions and lists so far. */
+  catchUp(): Promise<void> {
+    return this.#parts.matcher.catchUp()
+  }
+
+  /** The number of advisories without a severity that affect versions in these repositories. */
+  async countUnrated(repositories: readonly RepositoryRecord[]): Promise<number> {
+    await this.catchUp()
+    return this.#parts.matcher.table.countUnrated(repositories.map(({ scope }) => scope))
+  }
+
   /** The listener is called after an import, and after a publish or a download from an upstream. The log has the same as events. */
   onAffected(listener: AffectedListener): () => void {
     return this.#parts.matcher.onAffected(listener)

@@ -77,6 +77,15 @@ export class SubjectTable {
     return Number(rows[0]?.count ?? 0)
   }
 
+  async countUnrated(scopes: readonly string[]): Promise<number> {
+    const { rows } = await this.#pool.query<{ count: string }>(
+      `select count(distinct found[1]) from advisory_subject, regexp_matches(findings, '"([^"]*)":"unknown"', 'g') as found
+       where findings is not null and findings like '%:"unknown"%' and scope = any($1)`,
+      [scopes],
+    )
+    return Number(rows[0]?.count ?? 0)
+  }
+
   /** `subjects` must not contain a version twice. */
   async put(format: AdvisedFormat, subjects: readonly StoredSubject[]): Promise<void> {
     if (subjects.length === 0) return

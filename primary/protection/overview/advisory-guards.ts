@@ -33,7 +33,7 @@ function malwareRow(parts: AdvisoryGuardParts, stores: readonly RepositoryRecord
     page: SOURCES_PAGE,
     state: isOn ? 'on' : 'off',
     summary: isOn
-      ? `Nobody gets known malware. Cairn has ${counted(known, 'notice')} of it. A package that only bundles it is marked, and still served.`
+      ? `Cairn has ${counted(known, 'notice')} of malware, and refuses the packages that they name. An image or package with malware inside is marked, and served until you block it.`
       : 'Cairn knows of no malware, so it blocks none.',
     repositories: coverage.covered,
     stopped: [],
@@ -85,11 +85,9 @@ async function unratedGaps(
   { advisories }: AdvisoryGuardParts,
   stores: readonly RepositoryRecord[],
 ): Promise<GuardGap[]> {
-  const unrated = new Set<string>()
-  for await (const { findings } of advisories.affected(stores))
-    for (const { advisory } of findings) if (advisory.severity === 'unknown') unrated.add(advisory.id)
-  const reason = `Stored versions have advisories that nobody has rated (${unrated.size}), and these block nothing.`
-  return unrated.size === 0 ? [] : [{ reason, page: '/advisories' }]
+  const unrated = await advisories.countUnrated(stores)
+  const reason = `Stored versions have advisories that nobody has rated (${unrated}), and these block nothing.`
+  return unrated === 0 ? [] : [{ reason, page: '/advisories' }]
 }
 
 function exceptionGaps({ metadata, nowMs }: AdvisoryGuardParts): GuardGap[] {

@@ -1,16 +1,14 @@
 /** The items of the inbox that come from advisories, safeguards and the quarantine. Each is shown only to those who can act on it. */
 
 import type { Principal } from '../../../protocol/contract/records/principal.js'
-import { labelOf } from '../../../protocol/format/reason.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { InboxItem } from '../../../protocol/rest/shapes/protection.js'
-import { someOf } from '../../../protocol/runtime/some-of.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { type ReviewQueueParts, reviewQueue } from '../../packages/admission/review-queue.js'
 import { exceptFor } from '../rules/rule-rows.js'
-import type { MalwareUse } from '../who-uses/malware-in-use.js'
 import type { WhoUses } from '../who-uses/open.js'
 import { counted, repositoryPage, SAFEGUARDS_PAGE } from './guard-row.js'
+import { malwareItems } from './malware-items.js'
 
 export type InboxParts = ReviewQueueParts & {
   gate: Gate
@@ -23,34 +21,7 @@ const MOST_QUARANTINED = 50
 export async function protectionInbox(parts: InboxParts, principal: Principal): Promise<InboxItem[]> {
   const quarantined = await quarantineItems(parts, principal)
   if (!parts.gate.mayAudit(principal)) return quarantined
-  return [...(await malwareItems(parts, principal)), ...emergencyStopItems(parts), ...quarantined]
-}
-
-async function malwareItems({ whoUses }: InboxParts, principal: Principal): Promise<InboxItem[]> {
-  const { items, isComplete } = await whoUses.malwareInUse(principal)
-  const text = 'The search for malware in use is not complete, so there may be more than this inbox shows.'
-  const doubt: InboxItem = { kind: 'malware', text, since: null, page: '/advisories?severity=malware' }
-  return [...items.map(malwareItem), ...(isComplete ? [] : [doubt])]
-}
-
-function malwareItem({ advisory, downloaded, containedIn, pinnedBy }: MalwareUse): InboxItem {
-  const times = downloaded.reduce((sum, { downloads }) => sum + downloads, 0)
-  const named = (labels: readonly string[]) => someOf([...new Set(labels)])
-  const containers = containedIn.map((one) =>
-    one.tags[0] === undefined ? labelOf(one) : `${one.package}:${one.tags[0]}`,
-  )
-  const uses = [
-    downloaded.length > 0 &&
-      `was downloaded ${times === 1 ? 'once' : `${times} times`} as ${named(downloaded.map(labelOf))}`,
-    containers.length > 0 && `is inside ${named(containers)}`,
-    pinnedBy.length > 0 && `is a dependency of ${named(pinnedBy.map(labelOf))}`,
-  ]
-  return {
-    kind: 'malware',
-    text: `The malware ${advisory.id} ${uses.filter(Boolean).join(', and ')}.`,
-    since: null,
-    page: `/admin/who-uses?${new URLSearchParams({ q: advisory.id })}`,
-  }
+  return [...(await malwareItems(parts.whoUses, principal)), ...emergencyStopItems(parts), ...quarantined]
 }
 
 function emergencyStopItems({ metadata }: InboxParts): InboxItem[] {

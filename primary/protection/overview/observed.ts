@@ -18,7 +18,7 @@ import {
   repositoryPage,
   SAFEGUARDS_PAGE,
 } from './guard-row.js'
-import { NO_VERSIONS, type TalliedVersions, type VersionTally } from './tally.js'
+import { NO_VERSIONS, type TalliedVersions, type TallyRequest, type VersionTally } from './tally.js'
 import { coverageIn, hasImages, type TopicCoverageParts } from './topic-coverage.js'
 
 export interface ObservedParts extends TopicCoverageParts {
@@ -83,6 +83,14 @@ export async function withObserved(
     completed.push({ ...row, observed, gaps: [...gaps, ...others, ...behind] })
   }
   return completed
+}
+
+/** The requests for all repositories, as `withObserved` makes them. Other requests would make the tally count a repository anew. */
+export function tallyRequestsOf({ repositories, rules }: GuardedRepositories): TallyRequest[] {
+  const licensed = reachOf(rules.filter(isByLicence), repositories)
+  return repositories
+    .filter(({ type, snapshot }) => type !== 'virtual' && !snapshot)
+    .map((record) => ({ record, withLicences: licensed.has(record.key) }))
 }
 
 /** The keys of the repositories whose versions the rules judge. The rules of a virtual repository judge those of its members. */

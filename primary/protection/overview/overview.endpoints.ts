@@ -59,8 +59,8 @@ export function protectionOverviewEndpoints(parts: ProtectionOverviewParts) {
 }
 
 /** Throws `missing`. */
-function questionOf(
-  { metadata, members }: ProtectionOverviewParts,
+export function questionOf(
+  { metadata, members }: Pick<ProtectionOverviewParts, 'metadata' | 'members'>,
   principal: Principal,
   key?: string,
 ): ProtectionQuestion {

@@ -75,28 +75,41 @@ export class VersionTally {
   }
 
   async of(requests: readonly TallyRequest[]): Promise<Tallies> {
-    const { pool, ending, onFault } = this.#parts
-    const counting = this.#last
-      .then(() => this.#countChanged(requests))
-      .then(
-        () => true,
-        (error: unknown) => {
-          if (!ending.aborted) onFault(error)
-          return false
-        },
-      )
-    this.#last = counting
-    const isCurrent = await Promise.race([counting, delay(BRIEF_WAIT_MS, false, { ref: false })])
-    const { rows } = await pool.query<TalliedVersions & { scope: string }>(
-      `select scope, sum(versions)::int as versions, sum(undated)::int as undated, sum(unlicensed)::int as unlicensed
-       from package_tally where scope = any($1) group by scope`,
-      [requests.map(({ record }) => record.scope)],
+    const { ending, onFault } = this.#parts
+    const counting = this.#inTurn(requests).then(
+      () => true,
+      (error: unknown) => {
+        if (!ending.aborted) onFault(error)
+        return false
+      },
     )
-    return { byScope: new Map(rows.map(({ scope, ...counts }) => [scope, counts])), isCurrent }
+    const isCurrent = await Promise.race([counting, delay(BRIEF_WAIT_MS, false, { ref: false })])
+    return { byScope: await this.#sums(requests), isCurrent }
+  }
+
+  /** Like `of`, for background work: it waits until everything is counted. */
+  async exactly(requests: readonly TallyRequest[]): Promise<Tallies['byScope']> {
+    await this.#inTurn(requests)
+    return this.#sums(requests)
   }
 
   async close(): Promise<void> {
     await this.#last
+  }
+
+  #inTurn(requests: readonly TallyRequest[]): Promise<void> {
+    const counting = this.#last.then(() => this.#countChanged(requests))
+    this.#last = counting.catch(() => undefined)
+    return counting
+  }
+
+  async #sums(requests: readonly TallyRequest[]): Promise<Tallies['byScope']> {
+    const { rows } = await this.#parts.pool.query<TalliedVersions & { scope: string }>(
+      `select scope, sum(versions)::int as versions, sum(undated)::int as undated, sum(unlicensed)::int as unlicensed
+       from package_tally where scope = any($1) group by scope`,
+      [requests.map(({ record }) => record.scope)],
+    )
+    return new Map(rows.map(({ scope, ...counts }) => [scope, counts]))
   }
 
   async #countChanged(requests: readonly TallyRequest[]): Promise<void> {

@@ -32,7 +32,7 @@ export function rowOfTerms(terms: RuleTerms, origin: RuleOrigin): RuleInForce {
       const { blockFrom } = terms
       const more =
         blockFrom === 'malware' ? '' : `, or versions with a vulnerability of ${blockFrom} severity or higher`
-      return { ...described(`Nobody gets known malware${more}.`), block_from: blockFrom }
+      return { ...described(`Nobody gets packages that are known malware${more}.`), block_from: blockFrom }
     }
   }
 }

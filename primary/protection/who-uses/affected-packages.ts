@@ -36,10 +36,14 @@ export interface UseQuestion {
   advisories: Advisory[]
   /** For a question about an advisory: the id as it was asked, and the formats that are searched. */
   asked?: { id: string; formats: readonly Format[] }
+  /** For a question about a package: its name as it was typed, and what followed it. `isExact`: the asker means no similar name. */
+  typed?: { name: string; versions: string | undefined; isExact?: boolean }
   /** Packages that the asker may have meant, but that are not searched for as the question is written. `key`: `packageKey`. */
   unsearched?: readonly { key: string; reason: string }[]
 }
 
+/** The end of `log4j:2.14.1`, or of a file name such as `log4j-core-2.14.1.jar`. */
+const ATTACHED_VERSION = /(?<=.)[:-]v?\d{1,9}\.\d[\w.+-]{0,100}$/
 const BARE_DIGEST = /^@?(?:sha(?:256|384|512):[0-9a-f]{6,}|[0-9a-f]{64})$/i
 
 /**
@@ -84,7 +88,7 @@ export function parseQuestion(
     }
   })
   if (packages.length === 0 && failures.length > 0) throw failures[0]
-  return { packages, advisories, unsearched }
+  return { packages, advisories, typed: { name: name.replace(ATTACHED_VERSION, ''), versions }, unsearched }
 }
 
 /** Only the tag of an image follows a colon, but people write other versions like that too. */

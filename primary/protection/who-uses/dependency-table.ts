@@ -11,7 +11,6 @@ import {
   canonicalName,
   subjectOf,
 } from '../../../protocol/registry/advisories/affects.js'
-import { isAmong } from '../../database/postgres/among.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
 /**
@@ -210,25 +209,6 @@ export async function requirementsAfter(
     [after?.key ?? prefix, after?.kind ?? '', after?.wanted ?? '', after?.scope ?? '', prefix, limit, 1 + skipped],
   )
   return rows
-}
-
-/** The keys that begin with `prefix` and end with `suffix`, of rows in these repositories. It takes one step for each key with the prefix. */
-export async function keysEndingWith(
-  db: Queries,
-  { prefix, suffix }: { prefix: string; suffix: string },
-  scopes: readonly string[],
-  limit: number,
-): Promise<string[]> {
-  const { rows } = await db.query<{ key: string }>(
-    `with recursive found(key) as (
-       select $1::text collate "C"
-       union all
-       select (select key from ingredient where key > found.key order by key limit 1) from found where starts_with(key, $1))
-     select key from (select key from found where starts_with(key, $1) and right(key, length($2)) = $2 offset 0) as named
-     where exists (select from ingredient where key = named.key and ${isAmong('scope', '$3')} offset 0) limit $4`,
-    [prefix, suffix, scopes, limit],
-  )
-  return rows.map(({ key }) => key)
 }
 
 /** The packages inside the versions of some repositories. `isWhole` is false if the repositories have more than `limit` such rows. */

@@ -1,10 +1,10 @@
 /** Names images as people deploy them: by their own tags and by those of the indexes around them, and by their platform. */
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
-import type { FoundUse } from './uses.js'
 
 export interface ImageNameParts {
   pool: Pick<pg.Pool, 'query'>
@@ -14,31 +14,42 @@ export interface ImageNameParts {
 
 export interface ImageName {
   tags: string[]
+  /** The same tags, by the digest that they name: that of the image, or of an index around it. */
+  tagged: ReadonlyMap<string, string[]>
   platform: string | null
 }
+
+type StoredImage = SubjectKey & { repository: RepositoryRecord }
 
 const MOST_TAGS = 20
 /** How deeply indexes may be nested. */
 const MOST_LEVELS = 4
 
-export function isImage({ formats }: Pick<ImageNameParts, 'formats'>, { repository }: FoundUse): boolean {
+export function isImage({ formats }: Pick<ImageNameParts, 'formats'>, { repository }: StoredImage): boolean {
   return formats.some(({ name, images }) => name === repository.format && images !== undefined)
 }
 
 /** Returns one name for each use, which is empty if the use is no image. */
-export async function imageNamesOf(parts: ImageNameParts, uses: readonly FoundUse[]): Promise<ImageName[]> {
+export async function imageNamesOf(parts: ImageNameParts, uses: readonly StoredImage[]): Promise<ImageName[]> {
   const images = uses.filter((use) => isImage(parts, use))
   const tags = await tagsOf(parts.pool, images)
-  const names = new Map<FoundUse, ImageName>()
-  for (const [i, image] of images.entries())
-    names.set(image, { tags: tags[i] ?? [], platform: await platformOf(parts, image, image.repository.format) })
-  return uses.map((use) => names.get(use) ?? { tags: [], platform: null })
+  const names = new Map<StoredImage, ImageName>()
+  for (const [i, image] of images.entries()) {
+    const own = tags[i] ?? []
+    const tagged = new Map<string, string[]>()
+    for (const [tag, digest] of own) tagged.set(digest, [...(tagged.get(digest) ?? []), tag])
+    const platform = await platformOf(parts, image, image.repository.format)
+    names.set(image, { tags: own.map(([tag]) => tag), tagged, platform })
+  }
+  return uses.map((use) => names.get(use) ?? { tags: [], tagged: new Map(), platform: null })
 }
 
-async function tagsOf(pool: ImageNameParts['pool'], images: readonly FoundUse[]): Promise<string[][]> {
+type NamingTag = [tag: string, digest: string]
+
+async function tagsOf(pool: ImageNameParts['pool'], images: readonly StoredImage[]): Promise<NamingTag[][]> {
   if (images.length === 0) return []
   // The tags of each name are read once, however many of its images are asked about.
-  const { rows } = await pool.query<{ i: string; tags: string[] }>(
+  const { rows } = await pool.query<{ i: string; tags: NamingTag[] }>(
     `with recursive around(i, s, p, k, digest, level) as (
        select i, s, p, k, v collate "C", 0 from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, k, i)
        union
@@ -49,7 +60,7 @@ async function tagsOf(pool: ImageNameParts['pool'], images: readonly FoundUse[])
        select * from (select distinct s, p from around) as image cross join lateral (
          select sub, (value::json ->> 'version') collate "C" as digest from record
          where kind = 'tag' and scope = s and name = p and until is null offset 0) as found)
-     select i, (array_agg(distinct sub order by sub))[:${MOST_TAGS}] as tags from around join tag using (s, p, digest) group by i`,
+     select i, (array_agg(distinct array[sub, digest] order by array[sub, digest]))[:${MOST_TAGS}] as tags from around join tag using (s, p, digest) group by i`,
     [...columnsOf(images), images.map((one) => packageKey(one.repository.format, one.package))],
   )
   const tagsAt = new Map(rows.map(({ i, tags }) => [Number(i) - 1, tags]))

@@ -1,49 +1,71 @@
 /**
- * Finds packages in use that a question probably meant, but did not name as their format demands: a Maven artifact without its group, or a
- * version that the format cannot have. Each is a gap, so that a slip in the question does not look like an all-clear.
+ * Finds packages in use that a question may have meant: those with a similar name, and those that it did not name as their format demands.
+ * They become gaps, so that a slip in the question does not look like an all-clear.
  */
-import type pg from 'pg'
-import { packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
-import type { AffectedPackage, UseQuestion } from './affected-packages.js'
-import { keysEndingWith, occurrencesOf } from './dependency-table.js'
-import { readVisibleRows, type UseVisibility } from './visibility.js'
+import type { KnownAdvisories } from '../../../protocol/registry/advisories/known.js'
+import { lastPartOf } from '../inventory/naming.js'
+import type { UseQuestion } from './affected-packages.js'
+import { type NamePlaceParts, namesInUse, type UsedName } from './name-places.js'
+import type { ResemblingName, UsedNames } from './used-names.js'
+import type { UseVisibility } from './visibility.js'
 
-type Queries = Pick<pg.Pool, 'query'>
-type NearMiss = NonNullable<UseQuestion['unsearched']>[number]
+export interface NearMissParts extends NamePlaceParts {
+  usedNames: Pick<UsedNames, 'resembling'>
+  knownAdvisories: Pick<KnownAdvisories, 'lists'>
+}
 
-const MOST_GROUPS = 10
-const RELATIONS = ['is', 'contains', 'needs'] as const
+export interface NearMisses {
+  /** Other names in use that resemble the one in the question. */
+  similar: UsedName[]
+  /** They count only if no certain use was found. */
+  gaps: Gap[]
+}
 
-export async function nearMisses(pool: Queries, question: UseQuestion, visibility: UseVisibility): Promise<Gap[]> {
-  if (question.advisories.length > 0) return []
-  const incomplete = question.packages.filter(
-    ({ format, name }) => !name.includes(':') && format.grammar?.whyNoName?.(name),
+const MOST_OFFERED = 10
+
+export async function nearMisses(
+  parts: NearMissParts,
+  question: UseQuestion,
+  visibility: UseVisibility,
+): Promise<NearMisses> {
+  const { typed, packages, unsearched = [] } = question
+  if (typed === undefined) return { similar: [], gaps: [] }
+  const inUse = (some: readonly ResemblingName[], limit: number) => namesInUse(parts, visibility, some, limit)
+  const formats = packages.map(({ format }) => format.name)
+  const { names, isWhole } = await parts.usedNames.resembling(typed.name, formats)
+  const asked = new Set(packages.map(({ key }) => key))
+  const others = names.filter(({ key }) => !asked.has(key))
+  const { used: similar, hasMore } = await inUse(others, MOST_OFFERED)
+
+  const reasons: string[] = []
+  for (const { key, reason } of unsearched) if ((await inUse([nameOf(key)], 1)).used.length > 0) reasons.push(reason)
+  const ungrouped = others.filter((one) => lacksGroup(question, one))
+  for (const { format, package: name } of (await inUse(ungrouped, MOST_OFFERED)).used)
+    reasons.push(`The ${format} package ${name} was not searched for: ask for it with its group`)
+  const isExact = typed.isExact || (await inUse([...asked].map(nameOf), 1)).used.length > 0
+  // Malware is often named like a popular package with a typo, and whoever asks for it means that spelling.
+  const isAdvised = packages.some(({ format, name }) => parts.knownAdvisories.lists.about(format.name, name).length > 0)
+  const meant = similar.find(({ likeness }) => likeness !== 'typo' || !isAdvised)
+  if (!isExact && reasons.length === 0) {
+    if (meant)
+      reasons.push(
+        `Nothing has the name ${typed.name}, and similar names such as ${meant.package} were not searched for`,
+      )
+    else if (!isWhole || (hasMore && similar.length === 0)) reasons.push('Not all similar names were looked at')
+  }
+  return { similar, gaps: reasons.map((reason) => ({ kind: 'uncertain', reason })) }
+}
+
+/** Whether the question has only the last part of this name, in a format that demands the whole. */
+function lacksGroup({ packages }: UseQuestion, other: ResemblingName): boolean {
+  return packages.some(
+    ({ format, name }) =>
+      format.name === other.format && name === lastPartOf(other.name) && format.grammar?.whyNoName?.(name),
   )
-  const grouped = await Promise.all(incomplete.map((one) => withGroups(pool, one, visibility)))
-  const gaps: Gap[] = []
-  for (const { key, reason } of [...(question.unsearched ?? []), ...grouped.flat()])
-    if (await isInUse(pool, key, visibility)) gaps.push({ kind: 'uncertain', reason })
-  return gaps
 }
 
-/** This goes through all names of the format, so callers ask only when nothing else was found. */
-async function withGroups(
-  pool: Queries,
-  { format, name }: AffectedPackage,
-  { repositories }: UseVisibility,
-): Promise<NearMiss[]> {
-  const prefix = packageKey(format.name, '')
-  const scopes = repositories.map(({ record }) => record.scope)
-  const keys = await keysEndingWith(pool, { prefix, suffix: `:${name}` }, scopes, MOST_GROUPS)
-  return keys.map((key) => ({
-    key,
-    reason: `The ${format.name} package ${key.slice(prefix.length)} was not searched for: ask for it with its group`,
-  }))
-}
-
-async function isInUse(pool: Queries, key: string, visibility: UseVisibility): Promise<boolean> {
-  const occurrences = await Promise.all(RELATIONS.map((kind) => occurrencesOf(pool, [key], kind)))
-  const { found } = await readVisibleRows(pool, visibility, occurrences.flat(), 1, (row) => row)
-  return found.length > 0
+function nameOf(key: string): ResemblingName {
+  const space = key.indexOf(' ')
+  return { key, format: key.slice(0, space), name: key.slice(space + 1), likeness: 'name' }
 }

@@ -18,6 +18,7 @@ import { DependencyIndex } from './dependencies.js'
 import { SavedLockFiles } from './lock-files.js'
 import { type MalwareInUse, malwareInUse } from './malware-in-use.js'
 import type { FindUsingBuilds, UseReportParts } from './report.js'
+import { UsedNames } from './used-names.js'
 import { UserWarnings, type WarningParts } from './warnings.js'
 
 export type WhoUses = UseReportParts &
@@ -45,7 +46,11 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const { storage, gate, registry, ruleBook, downloads, downloadWays, holdings, nodes, inventory, life } = parts
   const { pool, state: metadata, ledger, logReader } = storage
   const { ending } = life
-  const onAdded = (keys: string[]) => warnings.markAdded(keys)
+  const usedNames = new UsedNames(pool)
+  const onAdded = (keys: string[]): void => {
+    usedNames.add(keys)
+    warnings.markAdded(keys)
+  }
   const lockFiles = new SavedLockFiles(pool, onAdded)
   const mail: WarningParts['mail'] = () => {
     const { server } = parts.mailSetup
@@ -78,6 +83,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
     knownAdvisories: parts.advisories.known,
     dependencies,
     lockFiles,
+    usedNames,
     downloads,
     downloadWays,
     holdings,

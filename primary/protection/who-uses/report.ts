@@ -12,10 +12,7 @@ import type { Format } from '../../../protocol/format/format.js'
 import { type Gap, outcomeOf } from '../../../protocol/format/outcome.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
-import { judgeOf } from '../../../protocol/registry/catalogue/refused.js'
-import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
-import { refusalJson } from '../../../protocol/rest/api/refusal.js'
 import type { usingBuildShape } from '../../../protocol/rest/shapes/builds.js'
 import type { containersShape, lockFileShape, whoUsesShape } from '../../../protocol/rest/shapes/who-uses.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -35,7 +32,8 @@ import { type ImageNameParts, imageNamesOf, isImage } from './image-names.js'
 import { findIndirect } from './indirect.js'
 import { projectOfLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile, SavedLockFiles } from './lock-files.js'
-import { nearMisses } from './near-misses.js'
+import { type NearMissParts, nearMisses } from './near-misses.js'
+import { refusalOf } from './refusal.js'
 import { versionsInSnapshots } from './snapshot-versions.js'
 import { type FoundUse, type FoundUses, findUses } from './uses.js'
 import type { UseVisibility } from './visibility.js'
@@ -56,6 +54,7 @@ export interface UseReportParts extends UseGapParts {
   dependencies: Pick<DependencyIndex, 'catchUp'>
   inventory: Inventory
   lockFiles: SavedLockFiles
+  usedNames: NearMissParts['usedNames']
   downloads: Pick<Downloads, 'flush'>
   downloadWays: DownloadWays
   holdings: Pick<HoldingsSurvey, 'ask'>
@@ -139,10 +138,13 @@ export async function reportUses(
     ...builds.flatMap(({ inputs }) => inputs.map((one) => ({ isCertain: one.is_certain }))),
   ]
   const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
-  const misses = uses.some(({ isCertain }) => isCertain) ? [] : await nearMisses(pool, question, visibility)
+  const near = await nearMisses(parts, question, visibility)
+  const misses = uses.some(({ isCertain }) => isCertain) ? [] : near.gaps
+  const versions = question.typed?.versions === undefined ? '' : `@${question.typed.versions}`
   return {
     ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...misses, ...gaps], hasMore, examinedFor(parts, principal)),
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),
+    similar: near.similar.map((one) => ({ ...one, q: one.package + versions })),
     formats: [...new Set(isNamed ? question.packages.map(({ format }) => format.name) : formats)],
     held: await inTurn(found.stored, async (use, i) => ({
       ...versionJson(use),
@@ -251,16 +253,6 @@ function versionJson({ repository, details, isCertain }: FoundUse) {
   return { repository: repository.key, format: repository.format, ...details.shown, is_certain: isCertain }
 }
 
-async function refusalOf({ registry }: UseReportParts, { repository, package: name, version }: FoundUse) {
-  const screened = registry.members(repository)[0]?.repository
-  if (!screened?.screen?.concerns(name)) return null
-  const recorded = await registry.recorded(repository).held().recorded(name, version).catch(ignoreRefusal)
-  const refusal = (await judgeOf(screened, name))(
-    recorded ?? { package: name, version, publishedAt: '', files: [], meta: '' },
-  )
-  return refusal ? refusalJson(refusal) : null
-}
-
 /** The images and the packages that have an affected version inside. */
 export async function containersJson(
   parts: ImageNameParts,
@@ -277,7 +269,11 @@ export async function containersJson(
   const images = containing.filter((use) => isImage(parts, use))
   const names = await imageNamesOf(parts, images)
   return {
-    images: images.map((use, i) => ({ ...json(use), tags: [], ...names[i] })),
+    images: images.map((use, i) => ({
+      ...json(use),
+      tags: names[i]?.tags ?? [],
+      platform: names[i]?.platform ?? null,
+    })),
     containing_packages: containing.filter((use) => !isImage(parts, use)).map(json),
   }
 }

@@ -16,6 +16,7 @@ import {
   containerList,
   lockFileList,
   savedLockFileShape,
+  usedNameList,
   whoUsesShape,
 } from '../../../protocol/rest/shapes/who-uses.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -27,6 +28,7 @@ import { block, unblock } from './blocks.js'
 import { unreadContents } from './gaps.js'
 import { ownsLockFile, scopesChangeLockFile, seesLockFile } from './lock-file-rights.js'
 import type { SavedLockFile } from './lock-files.js'
+import { namesInUse } from './name-places.js'
 import type { WhoUses } from './open.js'
 import { containersJson, lockFileJson, reportUses, visibleTo } from './report.js'
 import { withTaggedImages } from './tagged.js'
@@ -65,16 +67,40 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts) {
       summary:
         'Says where a version is stored, what needs or contains it, and how it was downloaded, as far as you may see',
       access: 'authenticated',
-      query: asked.extend({ limit: z.coerce.number().int().min(1).max(MOST).default(200) }),
+      query: asked.extend({
+        limit: z.coerce.number().int().min(1).max(MOST).default(200),
+        exact: z.enum(['true', 'false']).default('false').meta({
+          description: 'The name is meant as it is written, so packages with similar names are no gap',
+        }),
+      }),
       reply: whoUsesShape,
       handle: async ({ query, principal }) => {
         const question = await questionOf(parts, query, principal)
+        if (question.typed) question.typed.isExact = query.exact === 'true'
         const report = await reportUses(whoUses, principal, question, query.limit)
         if (question.advisories.length === 0) return report
         return withoutHiddenAdvisories(
           report,
           await narrowedAdvisories(advisoryParts(), principal, question.advisories),
         )
+      },
+    }),
+    endpoint({
+      name: 'who_uses.names',
+      method: 'GET',
+      path: `${API}/who-uses/names`,
+      summary: 'Lists the packages in use whose names resemble a text, also those inside images, as far as you may see',
+      access: 'authenticated',
+      query: z.strictObject({
+        q: z.string().trim().min(1).max(600).meta({ description: 'A name, a part of it, or either with a typo' }),
+        limit: z.coerce.number().int().min(1).max(50).default(10),
+      }),
+      reply: usedNameList,
+      handle: async ({ query, principal }) => {
+        const formats = parts.formats.flatMap(({ name, isPlain }) => (isPlain ? [] : name))
+        const { names, isWhole } = await whoUses.usedNames.resembling(query.q, formats)
+        const { used, hasMore } = await namesInUse(whoUses, visibleTo(whoUses, principal), names, query.limit)
+        return { items: used, has_more: hasMore || !isWhole }
       },
     }),
     endpoint({

@@ -58,7 +58,27 @@ export type GuardRow = z.input<typeof guardShape>
 export const INBOX_KINDS = ['malware', 'emergency_stop', 'quarantine', 'approval'] as const
 
 const inboxItemShape = z
-  .object({ kind: z.enum(INBOX_KINDS), text: z.string(), since: time.nullable(), page })
+  .object({
+    kind: z.enum(INBOX_KINDS),
+    text: z.string(),
+    since: time.nullable(),
+    page,
+    advisory: z.string().optional().meta({ description: 'For malware that was found: the id of its advisory' }),
+    served: z
+      .array(
+        z.object({
+          repository: z.string(),
+          format: z.string(),
+          package: z.string(),
+          version: z.string(),
+          label: z.string(),
+        }),
+      )
+      .optional()
+      .meta({
+        description: 'The images and packages with that malware inside that clients still get, as a block names them',
+      }),
+  })
   .meta({ id: 'InboxItem' })
 
 export const inboxList = z.object({ items: z.array(inboxItemShape) }).meta({ id: 'Inbox' })

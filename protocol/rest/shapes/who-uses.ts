@@ -48,12 +48,32 @@ export const containerList = containersShape.extend({
   unread: z.int().meta({ description: 'Versions whose contents wait to be read, or were not read whole' }),
 })
 
+const examples = (description: string) => z.array(z.string()).meta({ description: `Up to three ${description}` })
+
+export const usedNameShape = z.object({
+  format: z.string(),
+  package: z.string(),
+  likeness: z.enum(['name', 'word', 'part', 'typo']).meta({ description: 'What the text has of the name' }),
+  stored_in: examples('repositories that store it'),
+  inside: examples('images and packages that contain it'),
+  needed_by: examples('packages that depend on it'),
+  locked_in: examples('saved lock files that name it'),
+})
+
+export const usedNameList = z.object({ items: z.array(usedNameShape), has_more: z.boolean() })
+
 export const whoUsesShape = z
   .object({
     outcome: outcomeFields.outcome.default('unknown'),
     gaps: outcomeFields.gaps.default([]),
     examined: outcomeFields.examined.default(null),
     advisories: z.array(z.object({ id: z.string(), summary: z.string(), severity: z.string() })),
+    similar: z
+      .array(usedNameShape.extend({ q: z.string().meta({ description: 'The same question about this package' }) }))
+      .default([])
+      .meta({
+        description: 'Up to ten other packages in use whose names resemble the one asked for, the closest first',
+      }),
     formats: z.array(z.string()).meta({ description: 'The formats in which something was found, or that were named' }),
     held: z
       .array(
