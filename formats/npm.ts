@@ -32,12 +32,15 @@ import { createToken, listTokens, revokeToken } from './npm/tokens.js'
 import { exchangeToken } from './npm/trusted.js'
 import { putRevision, removePackage, removeTarball } from './npm/unpublish.js'
 import { upstream } from './npm/upstream.js'
+import { verdaccioTokenAdvice } from './npm/verdaccio-token.js'
 
 /** Access is always checked for the package, wherever its name is in the path. */
 const OF_PACKAGE = { params: { package: NAME }, subject: ({ package: name = '' }: Record<string, string>) => name }
 const DELETES = { ...OF_PACKAGE, action: 'delete' } as const
 /** The path of another repository, on this registry or another one. */
 const REGISTRY = /(?:(?:nexus\/)?(?:repository|content\/(?:repositories|groups))|npm|artifactory(?:\/api\/npm)?)\/[^/]+/
+/** pnpm and Yarn 1 name npm in their User-Agent, too. */
+const CLIENT = /(?:^| )(?:npm|Bun)[/ ]/
 const OF_UPSTREAMS = { asksUpstreams: true } as const
 /** Account routes only require read access, because all users may change their own account. */
 const OWN_ACCOUNT = { action: 'read' } as const
@@ -104,6 +107,9 @@ export const npm: Format = {
     write('DELETE', '/:package/-/:file/-rev/:rev', removeTarball, DELETES),
   ],
 
+  oldTokenAdvice: verdaccioTokenAdvice,
+  isOwnClient: ({ headers }) =>
+    CLIENT.test(headers.get('user-agent') ?? '') || headers.get('accept')?.includes('application/vnd.npm.') === true,
   quotaStatus: 413,
   /** npm prints the text in `error`. */
   withNotice: (reply, line) => ({ ...reply, headers: { ...reply.headers, 'npm-notice': line } }),

@@ -50,6 +50,8 @@ const FIELDS = {
   hashes: listOf(oneOf('md5', 'sha1', 'sha512')),
   contentType: callable.optional(),
   credentials: callable.optional(),
+  oldTokenAdvice: callable.optional(),
+  isOwnClient: callable.optional(),
   mirroredRegistry: callable.optional(),
   error: callable.optional(),
   quotaStatus: z.literal(413, must('413')).optional(),

@@ -10,6 +10,7 @@ import { wantedSecrets } from './apply.js'
 import type { Journal } from './journal.js'
 import type { ImportParts } from './parts.js'
 import { type ImportPlan, wantedIn } from './plan.js'
+import { hiddenAtRoot } from './root-host.js'
 import type { SourceRepository } from './source.js'
 import { AgreedSettings } from './source-settings.js'
 
@@ -72,8 +73,17 @@ export async function obstaclesToSwitch(parts: ImportParts, plan: ImportPlan): P
   const withoutSecret = new Set((await wantedSecrets(parts, plan)).map(({ key }) => key))
   for (const { from: repository, key, type } of wantedIn(plan)) {
     const add = (path: string, reason: string) => found.push({ repository, path, outcome: 'failed', reason })
-    const scope = parts.metadata.repository(key)?.scope
-    if (scope === undefined) continue
+    const record = parts.metadata.repository(key)
+    if (!record) continue
+    const { scope } = record
+    for (const name of await hiddenAtRoot(parts, record)) {
+      const [other] = name.split('/')
+      const advice = command`cairn repo update ${key} --host NAME`
+      add(
+        `:hosts/${other}`,
+        `The address of ${name} leads to the repository ${other}. Give ${key} its old host: ${advice}`,
+      )
+    }
     if (withoutSecret.has(key))
       add(':secret', `${key} lacks the secret for its upstream. Apply the plan again to give it`)
     if (type === 'local' && (await countUnderReview(parts.pool, { scope, state: 'held' })) > 0)

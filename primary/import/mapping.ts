@@ -1,11 +1,13 @@
 /** Decides what the repositories of a source become here: their keys, their settings, and what stands in the way. */
 
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
+import { EVERY_HOST } from '../../protocol/registry/serving/other-names.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { checkDraft, checkUpstream } from '../packages/repositories/draft.js'
 import { checkNames, offeredBy } from './apply.js'
 import type { ImportParts } from './parts.js'
 import type { PlannedRepository } from './plan.js'
+import { ASK_FOR_HOST, hostsOf } from './root-host.js'
 import type { SourceRepository } from './source.js'
 import type { AgreedSettings } from './source-settings.js'
 import type { ImportVisibility } from './visibility.js'
@@ -20,7 +22,7 @@ type MappingParts = Pick<ImportParts, 'metadata' | 'formats'>
 
 /**
  * `earlier`: the entries of the applied plan. They stay as they were edited, except for settings that the source has changed since.
- * A repository whose source has become private becomes private, too, but none is opened.
+ * A repository whose source has become private becomes private, too, but none is opened. `host`: the name by which clients know the source.
  */
 export function mapRepositories(
   parts: MappingParts,
@@ -28,6 +30,7 @@ export function mapRepositories(
   earlier: readonly PlannedRepository[],
   visibility: Pick<ImportVisibility, 'whyPrivate'>,
   agreed: AgreedSettings,
+  host?: string,
 ): MappedRepository[] {
   const taken = new Set(earlier.map(({ key }) => key))
   const kept = new Map(earlier.map((one) => [one.from, one]))
@@ -54,7 +57,10 @@ export function mapRepositories(
     // A name that is already a valid key is reserved for the repository that has that name.
     const key = keyFor(parts, source, (one) => taken.has(one) || (one !== name && names.has(one)), notes)
     taken.add(key)
-    const planned = { ...plannedFor(parts, source, key), ...otherNames(parts, source, key, notes) }
+    const planned = {
+      ...plannedFor(parts, source, key),
+      ...otherNames(parts, source, key, hostsOf(source, host), notes),
+    }
     return { source, planned, notes: [...notes, ...consequences(parts, source, key)] }
   })
   const entries = [...earlier, ...mapped.map(({ planned }) => planned)]
@@ -180,6 +186,7 @@ function otherNames(
   parts: MappingParts,
   { name, type, format, settings = {} }: SourceRepository,
   key: string,
+  wantedHosts: readonly string[],
   notes: string[],
 ): Pick<PlannedRepository, 'former_names' | 'hosts'> {
   const usable = (field: 'formerNames' | 'hosts', names: readonly string[]) => {
@@ -191,7 +198,9 @@ function otherNames(
     return found.length > 0 ? found : undefined
   }
   const formerNames = [name, ...(settings.formerNames ?? [])].filter((one) => one !== key)
-  return { former_names: usable('formerNames', formerNames), hosts: usable('hosts', settings.hosts ?? []) }
+  const names = { former_names: usable('formerNames', formerNames), hosts: usable('hosts', wantedHosts) }
+  if (names.hosts?.includes(EVERY_HOST)) notes.unshift(ASK_FOR_HOST)
+  return names
 }
 
 /** Lists the consequences that an administrator would not expect. */

@@ -67,7 +67,7 @@ export async function draftPlan(
   const offered = await source.repositories()
   const visibility = await ImportVisibility.of(parts, name)
   const agreed = await AgreedSettings.of(parts, name, earlier.repositories)
-  const mapped = mapRepositories(parts, offered, earlier.repositories, visibility, agreed)
+  const mapped = mapRepositories(parts, offered, earlier.repositories, visibility, agreed, basis.source.options?.host)
   await agreed.save()
   await visibility.notePlanned(offered, earlier.repositories)
 

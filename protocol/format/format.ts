@@ -115,6 +115,16 @@ export interface Format {
    * precedence over the Authorization header.
    */
   credentials?(request: HttpRequest): string | undefined
+  /**
+   * For a token that Cairn does not know and that has the form of another registry's: a sentence that says what to do. Such a token reads
+   * what everybody may read, and every other request gets that sentence. Default: an unknown token is always refused.
+   */
+  oldTokenAdvice?(token: string): string | undefined
+  /**
+   * Whether a package client sends the request, for a format whose package names are top-level paths. At the root of a host, such a client
+   * gets the packages that are named like Cairn's own pages, and a browser gets the manual. Default: those packages are out of reach there.
+   */
+  isOwnClient?(request: HttpRequest): boolean
   /** The ecosystem's own error document. Default: application/problem+json. */
   error?(error: RegistryError, status: number, request: HttpRequest): Reply
   /** Adds a line of ASCII to the reply to a publish, where the ecosystem's clients print it. Default: only a Warning header has it. */

@@ -122,6 +122,11 @@ export function isConsolePath(path: string): boolean {
   )
 }
 
+/** Whether the console or a probe has this path on every host, also on one whose root belongs to a repository. */
+export function isOwnPagePath(path: string): boolean {
+  return isConsolePath(path) || path === '/health' || path === '/ready' || path === '/metrics'
+}
+
 /** A decoded path as it is written in a URL. */
 export function encodePath(path: string): string {
   return /^[\w./~-]*$/.test(path) ? path : path.split('/').map(encodeURIComponent).join('/')

@@ -90,6 +90,28 @@ describe('repositories with hosts of their own', () => {
           assert.match((await ask(server, host, path)).body, expected, host + path)
   })
 
+  it("npm's clients publish and get packages that are named like Cairn's pages, which stay there for everybody else", async () => {
+    const client = { 'user-agent': 'pnpm/10.1.0 npm/? node/v26.0.0 linux x64', accept: '*/*' }
+    for (const name of ['search', 'health', 'docs']) {
+      const body = JSON.stringify(publishDocument({ name, version: '1.0.0' }))
+      const headers = { ...client, authorization: fleet.admin, 'content-type': 'application/json' }
+      const published = await ask(node, 'npm.example', `/${name}`, { method: 'PUT', headers, body })
+      assert.ok(published.status === 200 || published.status === 201, published.body)
+    }
+    await fleet.settled()
+    for (const server of [node, fleet.primaryUrl, node])
+      for (const host of ['npm.example', 'unknown.example']) {
+        const get = (path: string, headers: Record<string, string>) => ask(server, host, path, { headers })
+        for (const name of ['search', 'health', 'docs']) {
+          assert.match((await get(`/${name}`, client)).body, /"dist-tags"/, name)
+          assert.equal((await get(`/${name}/-/${name}-1.0.0.tgz`, client)).status, 200, name)
+        }
+        assert.match((await get('/health', { accept: '*/*' })).body, /"status":"ok"/)
+        assert.match((await get('/search', { accept: '*/*' })).body, /<html/)
+        assert.match((await get('/docs', { accept: 'text/html' })).body, /<h1>Manual/)
+      }
+  })
+
   it('refuses names that lead elsewhere already, or that no client could send', async () => {
     for (const [format, fields, message] of [
       ['npm', { former_names: ['js'] }, /js leads to js already/],

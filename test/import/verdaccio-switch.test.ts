@@ -9,6 +9,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { after, before, describe, it } from 'node:test'
+import { newToken } from '../../protocol/registry/access/token.js'
 import { fails, newHome, program, succeeds } from '../clients/client.js'
 import type { TestFleet } from '../support/fleet.js'
 import { importFolder, importingFleet, TestImport } from '../support/importing.js'
@@ -32,35 +33,43 @@ describe('switching from Verdaccio', { skip }, () => {
   let job: TestImport
   let [address, behind, project] = ['', '', '']
   const passwords: Record<string, string> = {}
+  const tokens: Record<string, string> = {}
   const front = createServer((socket) =>
     pipeline(socket, connect(Number(new URL(behind).port), '127.0.0.1'), socket, () => {}),
   )
   const as = (user: string) => (user ? { authorization: basic(user, passwords[user] ?? '') } : {})
 
-  async function send(headers: object, method: string, url: string, body?: unknown): Promise<void> {
+  async function send(headers: object, method: string, url: string, body?: unknown): Promise<unknown> {
     const reply = await fetch(url, {
       method,
       body: JSON.stringify(body),
       headers: { 'content-type': 'application/json', ...headers },
     })
-    assert.ok(reply.ok, `${url}: ${reply.status} ${await reply.text()}`)
+    const text = await reply.text()
+    assert.ok(reply.ok, `${url}: ${reply.status} ${text}`)
+    return text && JSON.parse(text)
   }
-  const signUp = (name: string) => {
+  const signUp = async (name: string) => {
     passwords[name] = `password of ${name}`
-    return send({}, 'PUT', `${old.url}-/user/org.couchdb.user:${name}`, { name, password: passwords[name] })
+    const url = `${old.url}-/user/org.couchdb.user:${name}`
+    tokens[name] = Object(await send({}, 'PUT', url, { name, password: passwords[name] })).token
   }
   const seed = (user: string, name: string, version: string, description = '') =>
     send(as(user), 'PUT', old.url + name.replace('/', '%2f'), publishDocument({ name, version, description }))
 
   /** Each run has an empty cache. */
-  async function npm(user: string, line: string, { manifest = {}, cwd = '', run = succeeds } = {}): Promise<string> {
+  async function npm(
+    user: string,
+    line: string,
+    { manifest = {}, cwd = '', run = succeeds, token = '' } = {},
+  ): Promise<string> {
     const home = await newHome(fleet.dir)
     const settings = [
       `registry=${address}`,
       'audit=false',
       'fund=false',
       'update-notifier=false',
-      `${address.slice(5)}:_auth=${as(user).authorization?.slice(6)}`,
+      `${address.slice(5)}:${token ? `_authToken=${token}` : `_auth=${as(user).authorization?.slice(6)}`}`,
     ]
     await writeFile(join(home, '.npmrc'), settings.join('\n'))
     await writeFile(join(home, 'package.json'), JSON.stringify({ files: [], ...manifest }))
@@ -120,6 +129,10 @@ describe('switching from Verdaccio', { skip }, () => {
     await npm('bob', 'install tool @acme/ui far fork@2.0.0 own-fork@npm:fork@1.0.0', { cwd: project })
     const planned = await job.plan({ address: 'old' })
     assert.match(notesOf(planned), /an uplink's of fork\./)
+    assert.match(notesOf(planned), /Which host name do its clients use/)
+    const named = await job.plan({ address: 'old', options: { host: 'npm.example' } })
+    assert.match(named.plan ?? '', /hosts:\n +- npm\.example\n/)
+    assert.doesNotMatch(notesOf(named), /Which host name/)
     // The member gets another key, and publish_to is left as it is.
     await job.apply({ plan: planned.plan?.replace(/(key:|-) verdaccio-local/g, '$1 ours') ?? '' })
   })
@@ -209,6 +222,25 @@ describe('switching from Verdaccio', { skip }, () => {
       [tags, Object.keys(versions).sort(), versions['3.0.0']?.[1]],
       [{ latest: '3.0.0', next: '3.0.0' }, ['2.0.0', '3.0.0'], 'Early'],
     )
+  })
+
+  it("npm installs open packages with Verdaccio's token, and is told to log in for everything else", async () => {
+    const token = tokens.ann ?? assert.fail()
+    await npm('', 'install tool far', { token })
+    for (const line of ['install @acme/ui', 'whoami', 'dist-tag add tool@1.0.0 old'])
+      assert.match(await npm('', line, { token, run: fails }), /E401/, line)
+    const ask = async (path: string, bearer: string) => {
+      const reply = await fetch(address + path, { headers: { authorization: `Bearer ${bearer}` } })
+      return `${reply.status} ${(await reply.text()).replace(/"request_id":"[^"]*"/, '')}`
+    }
+    assert.match(await ask('@payroll%2fpay', token), /^401 .*token of Verdaccio.*npm login/)
+    await fleet.api('POST', '/api/v1/repositories', { key: 'private', format: 'npm' })
+    assert.equal(
+      (await ask('repository/private/a', token)).replaceAll('private', 'unknown'),
+      await ask('repository/unknown/a', token),
+    )
+    for (const wrong of [newToken().value, 'undefined', 'ab'.repeat(32)])
+      assert.match(await ask('tool', wrong), /^401 /)
   })
 
   it('a user who is created after the switch reads the open packages, and no closed scope', async () => {

@@ -95,6 +95,16 @@ describe('verifying an import from docker-registry', { skip }, () => {
     assert.equal(await statusAfterRound(), 404)
   })
 
+  it("the last round fails for an image that another repository's key hides, until the old host is named", async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'team', format: 'oci' })
+    const { state, differences } = await job.round({ last: true })
+    assert.notEqual(state, 'finished')
+    assert.match(differences.first[0]?.reason ?? '', /team\/app leads to the repository team.*oci-local --host NAME/)
+    await fleet.api('PATCH', '/api/v1/repositories/oci-local', { hosts: [host] })
+    assert.equal((await job.round({ last: true })).state, 'finished')
+    assertFindings(await verified(fleet, 'old'), 0, [OPEN])
+  })
+
   it('a read-only docker-registry gives no all-clear about who may publish', async () => {
     await stop()
     await serve({ readonly: { enabled: true } })

@@ -4,7 +4,7 @@
  */
 
 import type { InventoryRequest, OtherRegistry } from '../../../protocol/format/inventory.js'
-import { isConsolePath } from '../../../protocol/http/path.js'
+import { isOwnPagePath } from '../../../protocol/http/path.js'
 import { bytesOf, isStream, isWhole, type Reply, text } from '../../../protocol/http/reply.js'
 import type { HttpRequest } from '../../../protocol/http/request.js'
 import { ANONYMOUS_TOKEN } from '../../../protocol/registry/access/token.js'
@@ -34,7 +34,6 @@ const DOCUMENT_BYTES = 256 * 1024 * 1024
 /** A short body is read to its end, which keeps the connection open. */
 const DRAINED_BYTES = 64 * 1024
 const MAX_REDIRECTS = 5
-const PROBES = /^\/(?:health|ready|metrics)$/
 
 export function sourceSide(http: SourceHttp, user: Pick<SourceRequest, 'credential' | 'isAnonymous'>): Side {
   return async (url, request, read) => {
@@ -89,9 +88,9 @@ export function requestFor({ settings }: ImportParts, url: URL, signal: AbortSig
   return { id: 'import-verify', method: 'GET', ...address, ...content, signal, remote: '', isUncounted: true }
 }
 
-/** The console and the probes keep their paths on every host, so a package of such a name cannot be reached there. */
+/** The console and the probes keep their paths on every host, so only a client that its format recognizes reaches a package of such a name. */
 async function answerOf({ registry }: ImportParts, request: HttpRequest): Promise<Reply> {
-  const isTaken = isConsolePath(request.path) || PROBES.test(request.path)
+  const isTaken = isOwnPagePath(request.path) && !registry.formatAt(request)?.isOwnClient
   return (isTaken ? undefined : await registry.handle(request)) ?? text('', 404)
 }
 

@@ -51,6 +51,15 @@ export class Callers {
     }
   }
 
+  /** The refusal for a token of the registry that this one has replaced. `error`: what `identify` has thrown. */
+  refusalOfOldToken(error: unknown, request: HttpRequest, format: Format | undefined): RegistryError | undefined {
+    // An imported token that has expired has a code of its own.
+    if (!(error instanceof RegistryError) || error.code !== 'unauthenticated') return undefined
+    const token = /^Bearer +(\S+)$/i.exec(this.credentials(request, format) ?? '')?.[1]
+    const advice = token && this.#formats.map((each) => each.oldTokenAdvice?.(token)).find(Boolean)
+    return advice ? new RegistryError('unauthenticated', advice) : undefined
+  }
+
   /** The principal that the request's URL was signed for, if it was. Throws `unauthenticated`. */
   async bySignedUrl(request: HttpRequest, { record, path }: RequestTarget): Promise<Principal | undefined> {
     const method = isRead(request) ? 'GET' : request.method

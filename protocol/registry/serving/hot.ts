@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { credentialsOf, type Format } from '../../format/format.js'
+import { isOwnPagePath } from '../../http/path.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { Turnover } from '../../runtime/turnover.js'
@@ -94,9 +95,9 @@ export class HotReplies {
     return undefined
   }
 
-  /** Whether the reply to this request should be remembered. */
-  wants({ method }: HttpRequest): boolean {
-    return method === 'GET' && this.#turnover.allowsMore
+  /** Whether the reply to this request should be remembered. Other senders get one of Cairn's own pages at such a page's path. */
+  wants({ method, path }: HttpRequest): boolean {
+    return method === 'GET' && !isOwnPagePath(path) && this.#turnover.allowsMore
   }
 
   remember(request: HttpRequest, made: MadeReply): void {

@@ -17,11 +17,12 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { type Format, formatMissingError } from '../../format/format.js'
 import type { Repository, RepositoryMember, SingleRepository } from '../../format/repository.js'
 import { IndexCache } from '../../http/index-cache.js'
-import { refusalOfPath, withOddCharactersMasked, withSegmentsResolved } from '../../http/path.js'
+import { isOwnPagePath, refusalOfPath, withOddCharactersMasked, withSegmentsResolved } from '../../http/path.js'
 import type { Reply } from '../../http/reply.js'
-import { type HttpRequest, isRead } from '../../http/request.js'
+import { type HttpRequest, isBrowser, isRead } from '../../http/request.js'
 import { cacheShares } from '../../runtime/cache-memory.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { MANUAL_PATH } from '../../runtime/manual.js'
 import { refuseSnapshot } from '../../stores/snapshots/snapshot.js'
 import { hiddenRepositoryError, refuseCrossSite } from '../access/refusal.js'
 import { SignedUrls } from '../access/signed-urls.js'
@@ -42,7 +43,7 @@ import { PublishMembers } from './publish-member.js'
 import { refusalOf, withExplanation } from './refusals.js'
 import type { RegistryOptions } from './registry-options.js'
 import { reservedNameIn } from './reserved-request.js'
-import { type RequestTarget, Resolver } from './resolver.js'
+import { type RequestTarget, Resolver, subjectOf } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { RouteCalls, type RoutedRequest } from './route-calls.js'
 import { SharedCaches } from './shared-caches.js'
@@ -130,6 +131,7 @@ export class Registry {
 
   #route(request: HttpRequest): Promise<Reply> | Reply | undefined {
     const address = this.#addresses.of(request)
+    if (request.path === MANUAL_PATH && isBrowser(request) && this.formatAt(request)?.isOwnClient) return undefined
     if (address && !(address instanceof RegistryError)) return this.#answer(request, address)
     const format = this.#roots.formatAt(request.path)
     if (address) return this.#refuse(address, request, format)
@@ -162,11 +164,14 @@ export class Registry {
 
   /**
    * Whether the request is for a repository at the root of a host, although the console or the REST interface has such paths: some clients
-   * upload to the root itself, and some protocols lie below /api/v1/. Only the routes that a format has there count.
+   * upload to the root itself, and some protocols lie below /api/v1/. Only the routes that a format has there count. A package may also be
+   * named like one of Cairn's own pages.
    */
   precedes(sent: HttpRequest): boolean {
+    if (!this.#addresses.hasHosts) return false
+    if (sent.path !== '/' && isOwnPagePath(sent.path)) return this.formatAt(sent)?.isOwnClient?.(sent) === true
     const isUpload = sent.path === '/' && !isRead(sent)
-    if (!(isUpload || sent.path.startsWith(REST)) || !this.#addresses.hasHosts) return false
+    if (!(isUpload || sent.path.startsWith(REST))) return false
     const request = this.#addresses.normalized(sent)
     const address = this.#addresses.of(request)
     if (!address || address instanceof RegistryError) return false
@@ -176,6 +181,13 @@ export class Registry {
       target !== undefined &&
       (target.route?.pattern.startsWith(REST) || this.#roots.login(request, address, target.format) !== undefined)
     )
+  }
+
+  /** The format of the repository that the request's address leads to, whoever asks. */
+  formatAt(request: HttpRequest): Format | undefined {
+    const address = this.#addresses.of(this.#addresses.normalized(request))
+    if (!address || address instanceof RegistryError) return undefined
+    return this.#resolver.format(this.#options.metadata.repository(address.key)?.format ?? '')
   }
 
   /**
@@ -242,12 +254,20 @@ export class Registry {
     const named = this.#resolver.formatNamedBy(address)
     let principal = access.anonymous
     let answered: RequestTarget | undefined
+    let oldToken: RegistryError | undefined
     try {
       if (!isRead(request)) refuseCrossSite(request)
       const target = this.#targetOf(request, address)
       const isLogin = () => this.#roots.login(request, address, named) !== undefined
       const signer = target?.route?.takesSignedUrl ? await this.#callers.bySignedUrl(request, target) : undefined
-      const caller = signer ?? (await this.#callers.identify(request, named, isLogin))
+      let caller: Principal | undefined
+      try {
+        caller = signer ?? (await this.#callers.identify(request, named, isLogin))
+      } catch (error) {
+        oldToken = this.#callers.refusalOfOldToken(error, request, named)
+        if (!oldToken || !target?.format.oldTokenAdvice || target.route?.writes) throw oldToken ?? error
+        caller = access.anonymous
+      }
       principal = caller ?? access.anonymous
       const seen = target && access.sees(principal, target.record) ? target : undefined
       const login = this.#roots.login(request, address, seen?.format ?? named)
@@ -257,8 +277,9 @@ export class Registry {
       return await (seen
         ? this.#answerSeen({ request, address, target: seen, principal }, caller)
         : this.#answerUnseen(request, address, principal, named))
-    } catch (error) {
-      await this.#countRefusal(error, address, isRead(request) ? answered : undefined)
+    } catch (thrown) {
+      await this.#countRefusal(thrown, address, isRead(request) ? answered : undefined)
+      const error = oldToken && mayBeClosed(thrown, answered) ? oldToken : thrown
       const explained = withExplanation(
         answered || address === sent ? error : (refusalOfPath(sent.rest) ?? error),
         request,
@@ -338,4 +359,10 @@ export class Registry {
 
 function nothingHere(): never {
   throw new RegistryError('missing', 'There is nothing at this address')
+}
+
+/** Whether valid credentials might have helped. A package of a virtual repository's closed member is only missing. */
+function mayBeClosed(error: unknown, target: RequestTarget | undefined): boolean {
+  if (!(error instanceof RegistryError)) return false
+  return error.kind === 'unauthenticated' || (error.kind === 'missing' && (!target || subjectOf(target) !== undefined))
 }

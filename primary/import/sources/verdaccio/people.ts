@@ -26,7 +26,7 @@ export function verdaccioPeople(
     return { kind: plugins.length === 0 || users.some(({ name }) => name === word) ? 'user' : 'group', name: word }
   }
   const notes = [
-    'Verdaccio keeps no list of its tokens. Clients log in again, unless "cairn import secrets" is given the values.',
+    'Verdaccio keeps no list of its tokens. They go on reading open packages. For more, clients log in again, unless "cairn import secrets" is given the values.',
   ]
   const losses = new Set(
     sentences(
