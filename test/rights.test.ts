@@ -71,6 +71,11 @@ it('a group name that no URL can address is refused, since the group could never
     await assert.rejects(fleet.api('POST', '/api/v1/groups', { name }), /no URL can address/)
 })
 
+it('the refusal of an excepted path, and its explanation, say that it is an exception', async () => {
+  for (const path of ['/repository/other-files/a.key', '/api/v1/repositories/other-files/explain?package=a.key'])
+    assert.match(await (await get(0, path)).text(), /This path is an exception of a grant/, path)
+})
+
 it('an exception that leaves out everything or nothing is refused, also when the path changes', async () => {
   const draft = { user: 'dev', repository: 'later', role: 'reader', path: 'docs' }
   for (const [except, message] of [

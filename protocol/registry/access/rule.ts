@@ -77,6 +77,8 @@ interface RuleParts {
   scopes: string[]
   allows: PathDecision[]
   outOfScope: Decision
+  /** No source allows the path, and a grant would without its exceptions. */
+  excepted: Decision
   closed: Decision
 }
 
@@ -119,6 +121,7 @@ export function ruleFor(
     scopes: pathsInScope(principal, action, repository),
     allows: user?.admin ? [{ paths: pathSet(''), decision: administers }] : [],
     outOfScope: no(() => `The token's scopes do not include ${action} on ${key}.${scopeAdvice(token, action, key)}`),
+    excepted: no(() => `This path is an exception of a grant, and no other grant lets ${name} ${action} it in ${key}.`),
     closed: no(() => `No grant lets ${name} ${action} ${key}.`),
   }
   const grammar = context.grammars?.get(repository.format ?? '')
@@ -159,13 +162,14 @@ function condensed(parts: RuleParts): AccessRule {
 
 export function applyRule(rule: AccessRule, path: string | undefined): Decision {
   if (rule.decision) return rule.decision
-  const { denies, open, scopes, allows, outOfScope, closed } = rule
+  const { denies, open, scopes, allows, outOfScope, excepted, closed } = rule
   if (path === undefined) return denies[0]?.decision ?? (scopes.includes('') ? closed : outOfScope)
   const covers = ({ paths }: PathDecision) => hasPath(paths, path)
   const first = denies.find(covers) ?? open.find(covers)
   if (first) return first.decision
   if (!scopes.some((scope) => beginsWith(path, scope))) return outOfScope
-  return allows.find(covers)?.decision ?? closed
+  const wouldCover = ({ paths }: PathDecision) => paths.except.length > 0 && beginsWith(path, paths.pattern)
+  return allows.find(covers)?.decision ?? (open.some(wouldCover) || allows.some(wouldCover) ? excepted : closed)
 }
 
 /** Whether the action is allowed on all paths that begin with `prefix`, or on none; undefined: that depends on the path. */
