@@ -87,7 +87,7 @@ export function sections(parts: PeopleConfigurationParts): (ConfigurationSection
       update: 'trust.put',
       remove: 'trust.delete',
       // A rule whose account was removed admits nobody, and could not be created again.
-      exported: (rule) => metadata.access('user', String(rule.account)) && rule,
+      exported: (rule) => (rule.has_lost_account ? undefined : rule),
       fault: (rules) => {
         const orphan = rules.find(({ account }) => account && !metadata.access('user', String(account)))
         return orphan && `The trust rule ${orphan.key} needs the account ${orphan.account}`

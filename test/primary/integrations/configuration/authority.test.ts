@@ -113,6 +113,14 @@ stages:
     await isMissing('/groups/fading')
   })
 
+  it('the removal of an account shows the trust rule that it leaves without one', async () => {
+    await post('/users', { username: 'robot' })
+    const rule = { issuer: 'https://ci.example', claims: { repository: 'a/b' }, account: 'robot', scopes: ['read'] }
+    await site.api('PUT', '/api/v1/trust-rules/robot', rule)
+    const out = await site.apply('robot.yaml', 'users: [{username: robot, absent: true}]')
+    assert.match(out, /~ trust rule robot \(as a consequence\)\n +has_lost_account: false -> true/)
+  })
+
   it('an absent block is lifted once, and stays when somebody blocks the package again', async () => {
     const block = () => post('/rules/blocks', { format: 'npm', name: 'colors', reason: 'a' })
     const text = 'rules: [{kind: block, format: npm, name: colors, absent: true}]'
