@@ -8,12 +8,12 @@ import {
   type ConfigurationRequest,
   MOST_CONFIGURATION_BYTES,
 } from '../../../protocol/rest/shapes/configuration.js'
+import { SEVERAL_PATHS, STANDARD_INPUT } from '../../../protocol/rest/shapes/configuration-source.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { decodeSavedText } from '../../../protocol/runtime/saved-text.js'
 import { type ParsedDocument, parseDocuments } from './document.js'
 import { referenceKey, referencesIn, valueAt } from './references.js'
-import { SEVERAL_PATHS, STANDARD_INPUT } from './source.js'
 
 export interface ConfigurationFiles {
   request: Pick<ConfigurationRequest, 'source' | 'documents' | 'references'>

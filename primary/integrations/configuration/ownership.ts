@@ -1,8 +1,8 @@
 /** Which resources the files of one run own, according to the claims from before that run. */
 import type { ConfigurationRequest } from '../../../protocol/rest/shapes/configuration.js'
+import { isSharedSource } from '../../../protocol/rest/shapes/configuration-source.js'
 import type { BoundSection, StoredResource } from './bound-section.js'
 import { claimOn, type ResourceClaim } from './claims.js'
-import { isSharedSource } from './source.js'
 
 /** `stored` is undefined for a resource that does not exist yet. */
 export interface SectionResource {

@@ -3,11 +3,11 @@
  * cannot be made is a problem. Pruning only tries, and leaves a note about what it keeps.
  */
 import type { ConfigurationProblem } from '../../../protocol/rest/shapes/configuration.js'
+import { isSharedSource } from '../../../protocol/rest/shapes/configuration-source.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import type { BoundSection, StoredResource } from './bound-section.js'
 import { type FileEntries, type FileEntry, problemOf, type StoredState } from './entries.js'
 import { belongsTo, type Ownership } from './ownership.js'
-import { isSharedSource } from './source.js'
 import { namedAmong, type ResourceTask } from './tasks.js'
 
 interface RemovalSurroundings {
