@@ -11,6 +11,7 @@ import { packageClients } from './generic/clients.js'
 import { get } from './generic/get.js'
 import { installed } from './generic/installed.js'
 import { nexus } from './generic/nexus.js'
+import { checkPath } from './generic/path.js'
 import { put } from './generic/put.js'
 import { remove } from './generic/remove.js'
 import { PRESETS } from './generic/site/presets.js'
@@ -42,6 +43,7 @@ export const generic: Format = {
   upstream: { whereToFind: 'The address of a folder on a web server', site: siteFor, presets: Object.keys(PRESETS) },
   lock,
   grammar: { mentioned: (path) => [...filesBeside(path), ...fileOfQuery(path)] },
+  promotion: { checkPath },
   bareFiles,
   imports: async () => (await import('./generic/imported.js')).imports,
   packageClients,

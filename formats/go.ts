@@ -11,13 +11,13 @@ import { MODULE } from './go/address.js'
 import { bareFiles } from './go/bare-file.js'
 import { retractions } from './go/choose.js'
 import { packageClients } from './go/clients.js'
+import { putModuleFile } from './go/derived-files.js'
 import { escapeCase } from './go/escape.js'
 import { facts } from './go/facts.js'
 import { readLatest, readList, readVersion } from './go/indexes.js'
 import { installed } from './go/installed.js'
 import { lock } from './go/lock.js'
 import { enclosingPaths, withNestingHint } from './go/nested.js'
-import { putZip } from './go/publish.js'
 import { removeVersion } from './go/remove.js'
 import { moduleLookedUp, roleOf, upstream } from './go/upstream.js'
 import { compareTexts } from './go/version.js'
@@ -34,7 +34,7 @@ export const go: Format = {
     read('/:module/@v/list', withNestingHint(readList), OF_MODULE),
     read('/:module/@latest', withNestingHint(readLatest), OF_MODULE),
     read('/:module/@v/:file', withNestingHint(readVersion), OF_MODULE),
-    write('PUT', '/:module/@v/:file', putZip, OF_MODULE),
+    write('PUT', '/:module/@v/:file', putModuleFile, OF_MODULE),
     write('DELETE', '/:module/@v/:file', removeVersion, { ...OF_MODULE, action: 'delete' }),
   ],
 

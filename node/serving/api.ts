@@ -100,7 +100,8 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   }
   const foreign = foreignInterfaces({
     ...known,
-    api,
+    // Only the primary has build records.
+    api: (request, principal) => api(request, principal) ?? forwarding(request),
     outdated,
     forwarded: (request, principal, writes) => {
       const lacksRecords = replica.isBorrowing || !replica.isComplete

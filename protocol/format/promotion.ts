@@ -17,6 +17,8 @@ export interface PromotionSupport {
   notes?(versions: readonly VersionRecord[], notes: string): string
   /** Throws `invalid` if the settings of a repository exclude the version. */
   check?(target: RepositoryRecord, version: VersionRecord): void
+  /** For plain files that a copy may give another path: throws `invalid` unless a file may have this one. Default: files keep their paths. */
+  checkPath?(path: string): void
 }
 
 export interface RecordRelations {

@@ -52,6 +52,7 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
     'releases.create': ['releases', { name: 'forged', versions: ['hush/hush-app@1.0.0'] }],
     'releases.approve': ['releases/hush-release/approvals', {}],
     'releases.promote': ['promotions', { release: 'hush-release' }],
+    'transfers.create': ['transfers', { from: 'hush', to: 'open', files: [{ path: 'hush-app/-/hush-app-1.0.0.tgz' }] }],
     'releases.roll_back': ['stages/live/rollback', {}],
     'subscriptions.create': ['subscriptions', { repository: 'open' }],
     'subscriptions.test': ['test-messages', {}],

@@ -111,6 +111,7 @@ const ASKS: Record<string, Asks> = {
   'releases.create': 'authenticated',
   'releases.approve': 'authenticated',
   'releases.promote': 'authenticated',
+  'transfers.create': 'authenticated',
   'releases.roll_back': 'authenticated',
   'who_uses.get': 'authenticated',
   'who_uses.names': 'authenticated',

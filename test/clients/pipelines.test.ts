@@ -1,21 +1,15 @@
 /** The real clients of Artifactory and Nexus, at a node, with a private repository that was called Old.Files. `.ci/registries` installs them. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../deploy/root.js'
 import { type TestFleet, testFleet, until } from '../support/fleet.js'
 import { WRAPPED_FILES } from '../support/package-files.js'
-import { type Client, fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
+import { fails, missing, newHome, program, type RunOptions, run, succeeds } from './client.js'
+import { clientAt, JF, QUIET_JF } from './jfrog.js'
 
-function clientAt(name: string, file: string): Client {
-  const path = join(packageRoot(), '.build', 'clients', file)
-  return { name, command: existsSync(path) ? [path] : undefined }
-}
-
-const JF = clientAt('jf', 'jfrog/bin/jf')
 const DOHQ = clientAt('dohq-artifactory', 'products/bin/python')
 const NEXUS3 = clientAt('nexus3-cli', 'products/bin/nexus3')
 const LARGE = randomBytes(300_000)
@@ -45,12 +39,9 @@ describe('pipelines for Artifactory and Nexus', () => {
     )
     const home = await newHome(fleet.dir)
     const variables = {
-      CI: 'true',
+      ...QUIET_JF,
       PATH: `${dirname(JF.command?.[0] ?? '/')}:${process.env.PATH}`,
       CAIRN_TOKEN: token,
-      JFROG_CLI_REPORT_USAGE: 'false',
-      JFROG_CLI_AVOID_NEW_VERSION_WARNING: 'true',
-      JFROG_CLI_HIDE_SURVEY: 'true',
       NEXUS3_URL: url,
       NEXUS3_USERNAME: 'ci',
       NEXUS3_PASSWORD: token,
@@ -171,8 +162,8 @@ describe('pipelines for Artifactory and Nexus', () => {
 
     it("shows Cairn's own way for what is not offered", async () => {
       const refused = (...args: string[]) => fails(JF, line(args), options)
-      assert.match(await refused('copy', 'all/jf/a.txt', 'all/copy/'), /cairn release promote/)
-      assert.match(await refused('download', 'all/', '--build=app/7'), /cairn build/)
+      assert.match(await refused('docker-promote', 'app', 'generic-local', 'all'), /cairn release promote/)
+      assert.match(await refused('download', 'all/', '--build=app/7', '--include-deps'), /cairn build show/)
       assert.match(await refused('search', 'all/', '--archive-entries=x'), /api\/v1\/search\/artifacts/)
       assert.match(
         await refused('upload', 'in/large.bin', 'all/x.zip', '--explode'),
@@ -208,7 +199,7 @@ copy.unlink()
 assert [one.name for one in root] == ['sub']
 try: file.copy(copy)
 except ArtifactoryException as error: print(error)`
-    assert.match(await succeeds(DOHQ, ['-c', script, url], options), /^Cairn does not offer .*cairn release promote/)
+    assert.match(await succeeds(DOHQ, ['-c', script, url], options), /^all is a virtual repository/)
   })
 
   it('nexus3-cli uploads, lists and downloads, and shows why it cannot delete', missing(NEXUS3), async () => {

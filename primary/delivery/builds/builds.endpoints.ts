@@ -108,12 +108,16 @@ function readEndpoints(parts: BuildEndpointParts) {
       access: 'anyone',
       query: numberedQuery.extend({
         name: packageName.optional().meta({ description: 'A part of the name' }),
+        full_name: packageName.optional().meta({ description: 'The exact name' }),
+        number: packageName.optional(),
         commit: packageName.optional().meta({ description: 'The beginning of the commit' }),
       }),
       reply: buildList,
       handle: async ({ principal, query }) => {
         const reader = new BuildReader(parts, principal)
-        const { items, next } = await numberedPage(query, (filter) => reader.builds(filter))
+        const { items, next } = await numberedPage(query, (filter) =>
+          reader.builds({ ...filter, fullName: query.full_name }),
+        )
         return { items: items.map((build) => reader.buildJson(build)), next }
       },
     }),

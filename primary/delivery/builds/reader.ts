@@ -48,6 +48,8 @@ export interface BuildFilter {
   inputs?: readonly string[]
   /** A part of the name, in any case. */
   name?: string | undefined
+  fullName?: string | undefined
+  number?: string | undefined
   /** The beginning of the commit. */
   commit?: string | undefined
   /** Only lower ids. */
@@ -136,7 +138,8 @@ export class BuildReader {
     return { repository: key, format, package: name, version: label }
   }
 
-  async #candidates({ ids, inputs, name, commit, after, limit }: BuildFilter): Promise<Omit<SeenBuild, 'outputs'>[]> {
+  async #candidates(filter: BuildFilter): Promise<Omit<SeenBuild, 'outputs'>[]> {
+    const { ids, inputs, name, fullName, number, commit, after, limit } = filter
     const { pool, metadata, gate } = this.#parts
     const principal = this.#principal
     const projects = metadata.accessAll('project').filter((project) => gate.seesProject(principal, project))
@@ -161,6 +164,8 @@ export class BuildReader {
       ids && `id = any(${parameter(ids)})`,
       wantedInputs && `id = any(array(select id from build where inputs && ${wantedInputs}))`,
       name && `strpos(lower(facts ->> 'name'), lower(${parameter(name)})) > 0`,
+      fullName && `facts ->> 'name' = ${parameter(fullName)}`,
+      number && `facts ->> 'number' = ${parameter(number)}`,
       commit && `starts_with(facts ->> 'commit', ${parameter(commit)})`,
       after && `id < ${parameter(after)}`,
     ]

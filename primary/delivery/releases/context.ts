@@ -30,6 +30,8 @@ export class ReleaseContext {
   readonly stages: Stages
   readonly history: ReleaseHistory
   readonly rights: ReleaseRights
+  /** ISO 8601. */
+  readonly now: () => string
   readonly #parts: ReleaseContextParts
 
   constructor(parts: ReleaseContextParts) {
@@ -38,6 +40,7 @@ export class ReleaseContext {
     this.gate = parts.gate
     this.stages = parts.stages
     this.history = parts.history
+    this.now = parts.now
     this.rights = new ReleaseRights(parts.gate, parts.metadata, parts.stages)
   }
 
@@ -89,7 +92,7 @@ export class ReleaseContext {
       scopes,
       versions: release.versions.length,
       by,
-      at: this.#parts.now(),
+      at: this.now(),
     }
   }
 }

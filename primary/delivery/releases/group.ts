@@ -1,6 +1,6 @@
 /**
  * Commits an entry in the history of a release together with what it describes: the steps in all repositories, and their indexes. The log
- * and every node apply this group atomically.
+ * and every node apply this group atomically. A transfer outside the stages has no entry, so seals apply to it.
  */
 
 import { FLEET } from '../../../protocol/contract/records/changes.js'
@@ -31,16 +31,24 @@ export class ReleaseGroup {
   readonly #at: string
   readonly #proposals: Proposal[]
 
-  constructor(parts: ReleaseGroupParts, entry: ReleaseEntry, changes: readonly RepositoryChange[]) {
+  constructor(
+    parts: ReleaseGroupParts,
+    entry: ReleaseEntry | Pick<ReleaseEntry, 'by' | 'at'>,
+    changes: readonly RepositoryChange[],
+  ) {
     const { by } = entry
     this.#parts = parts
     this.#changes = changes
     this.#at = entry.at
+    const history: Proposal[] =
+      'id' in entry
+        ? [{ scope: FLEET, by, steps: [{ kind: 'access', subject: 'release', id: entry.id, record: entry }] }]
+        : []
     this.#proposals = [
-      { scope: FLEET, by, steps: [{ kind: 'access', subject: 'release', id: entry.id, record: entry }] },
+      ...history,
       ...changes.flatMap(({ target: { record }, steps, locks }) => [
         ...locks.map((unchanged) => ({ scope: record.scope, by, steps: [], unchanged })),
-        { scope: record.scope, by, steps, isOfRelease: true as const },
+        { scope: record.scope, by, steps, ...('id' in entry && { isOfRelease: true as const }) },
       ]),
     ]
   }

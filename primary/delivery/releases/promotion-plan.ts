@@ -25,6 +25,8 @@ export interface PromotionInput {
   notesOf: (name: string) => string
   /** Why the target does not admit a version with these new files, or else its new tags. */
   objections: (version: TaggedRecord, arrived: RecordedFile[]) => Promise<string[]>
+  /** A version that the target serves with other bytes is replaced, as by an upload. Default: it is a problem. */
+  replaces?: boolean
 }
 
 export interface PromotionPlan extends RepositoryChange {
@@ -78,7 +80,8 @@ class PackagePromotion {
     const { package: name, version, meta } = record
     const files = recordedFiles(record).map(undated)
     const arrived = ownFiles(record).filter((file) => !includesFile(present?.files ?? [], file))
-    if (!present) {
+    const isReplaced = present && this.#input.replaces && arrived.length > 0 && !target.refusalOf(present)
+    if (!present || isReplaced) {
       const manifest = { package: name, version, files, meta, publishedAt: admission.now() }
       this.#steps.push({ kind: 'publish', manifest })
       this.#added.push({ record, tags })

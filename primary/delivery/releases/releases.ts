@@ -32,6 +32,7 @@ import {
 } from './promotion.js'
 import { hasAcceptableGaps, refusalOf } from './refusal.js'
 import { prepareRollback } from './rollback.js'
+import { Transfers } from './transfers.js'
 
 export interface ReleasesParts extends ReleaseGroupParts, PromotionParts {
   admission: ReleaseGroupParts['admission'] & PromotionParts['admission']
@@ -77,6 +78,7 @@ const NEWEST_SEARCHED = 200
 export class Releases {
   readonly context: ReleaseContext
   readonly kept: KeptVersions
+  readonly transfers: Transfers
   readonly #parts: ReleasesParts
   readonly #turn = new SerialQueue()
 
@@ -84,6 +86,7 @@ export class Releases {
     this.#parts = parts
     this.context = parts.context
     this.kept = new KeptVersions(parts.context)
+    this.transfers = new Transfers(parts, this)
   }
 
   /** Throws `missing` for a release that the principal does not see. */

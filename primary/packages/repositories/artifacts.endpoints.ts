@@ -6,7 +6,7 @@
 
 import { z } from 'zod'
 import type { Step } from '../../../protocol/contract/records/changes.js'
-import type { FileRecord } from '../../../protocol/contract/records/packages.js'
+import type { FileRecord, VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { propertyChanges, readProperties, writeProperties } from '../../../protocol/contract/records/properties.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
@@ -170,10 +170,11 @@ function countedMembers(
   return { seen: scopesOf(seen), hidden: scopesOf(hidden) }
 }
 
-async function refuseIfImmutable(
+/** Throws if an immutable tag names the version. */
+export async function refuseIfImmutable(
   { scope, immutableTags = [] }: RepositoryRecord,
   metadata: Metadata,
-  file: FileRecord,
+  file: VersionKey,
 ): Promise<void> {
   if (immutableTags.length === 0) return
   for (const [tag, version] of Object.entries(await metadata.tags(scope, file.package)))

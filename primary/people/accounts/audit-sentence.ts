@@ -99,6 +99,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'signature_policy.set': 'set the signature policy of $2',
   'signatures.preview': 'preview a signature policy for $2',
   'signatures.verify': 'start the verification of the signatures in $2',
+  'transfers.create': '{verb} {files} from {from} to {to}',
   'subscriptions.create': 'subscribe to {repository}',
   'subscriptions.test': 'send a test message',
   'trust_root.remove': 'remove the trust root',

@@ -121,9 +121,10 @@ export function ownPaths(
         return Promise.resolve(options.seesHosts?.(request))
           .then((seesHosts) => options.metrics.text(seesHosts))
           .then((body) => ({ status: 200, headers: { 'content-type': options.metrics.contentType }, body }))
-      // JFrog's clients ask before or after they send their build-info. They expect little of an old version.
+      // JFrog's clients ask before or after they send their build-info. They expect little of an old version, and this is the
+      // oldest one to which `jf go-publish` sends anything.
       case '/artifactory/api/system/version':
-        return reply({ version: '6.0.0', product: 'Cairn' })
+        return reply({ version: '6.10.0', product: 'Cairn' })
       default:
         return undefined
     }

@@ -104,7 +104,7 @@ function actionOf(steps: readonly Step[]): Action | undefined {
 }
 
 /** The files that steps store, remove or restore. */
-async function changedFiles(
+export async function changedFiles(
   steps: readonly Step[],
   scope: string,
   metadata: GuardParts['metadata'],

@@ -52,7 +52,7 @@ const FORMS: readonly UrlForm[] = [
   form('(?:/nexus)?/repository(?:/{key}|$)'),
   // Followed by another version, 'v3' is the key.
   form('/artifactory/api/nuget/v3/(?!v[23](?:/|$)|/|$){key}', { format: 'nuget', entry: '/index.json' }),
-  form('/artifactory/api/{format}(?:/{key}|$)', { hasAliases: true }),
+  form('/artifactory/api/{format}(?:/{key}|$)', { hasAliases: true, hasProperties: true }),
   form('/artifactory/(?<unless>list|simple)/{key}'),
   form('/artifactory(?:/{key}|$)', { hasProperties: true }),
   // Nexus 2

@@ -12,6 +12,8 @@ import { notOffered, OWN_SEARCH } from '../call.js'
 import { LONGEST_PATTERN } from '../wildcards.js'
 
 const COMPARED = ['repo', 'path', 'name', 'type', 'actual_md5', 'actual_sha1', 'sha256'] as const
+export const BUILD_NAME = 'artifact.module.build.name'
+export const BUILD_NUMBER = 'artifact.module.build.number'
 const ITEM_FIELDS = [...COMPARED, 'size', 'created', 'modified', 'updated', 'depth'] as const
 export type ItemField = (typeof ITEM_FIELDS)[number]
 
@@ -23,7 +25,15 @@ export interface AqlComparison {
   isNegated: boolean
 }
 
-export type AqlCriterion = AqlComparison | { join: '$and' | '$or'; of: AqlCriterion[] }
+/** The files of a build, which take the place of its name and number (build-criteria.ts). */
+export interface BuildFiles {
+  /** The SHA-256 by path. */
+  digests: ReadonlyMap<string, readonly string[]>
+  /** The keys of the repositories that have any of them. */
+  holders: ReadonlySet<string>
+}
+
+export type AqlCriterion = AqlComparison | BuildFiles | { join: '$and' | '$or'; of: AqlCriterion[] }
 
 export interface AqlQuery {
   criterion: AqlCriterion
@@ -164,7 +174,13 @@ class AqlReader {
   }
 
   #comparison(field: string, isNested = false): AqlComparison {
-    if (!field.startsWith('@') && !COMPARED.some((one) => one === field)) throw general(`the criterion "${field}"`)
+    if (field.startsWith('dependency.module.build.'))
+      throw notOffered(
+        "searches for a build's dependencies",
+        'Leave out --include-deps, and list them with "cairn build show"',
+      )
+    if (!field.startsWith('@') && ![...COMPARED, BUILD_NAME, BUILD_NUMBER].includes(field))
+      throw general(`the criterion "${field}"`)
     if (!this.isAt('{')) return { field, value: this.string(), isPattern: false, isNegated: false }
     this.expect('{')
     const operator = this.string()

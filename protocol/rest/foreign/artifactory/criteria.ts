@@ -16,6 +16,12 @@ export function meets(criterion: AqlCriterion, valuesOf: FieldValues, counter: S
     const values = valuesOf(criterion.field)
     return values && values.some((value) => isMatch(criterion, value, counter)) !== criterion.isNegated
   }
+  if ('digests' in criterion) {
+    const [folder, name, digest] = ['path', 'name', 'sha256'].map(valuesOf)
+    if (!folder || !name || !digest) return undefined
+    const wanted = criterion.digests.get(folder[0] === '.' ? String(name) : `${folder}/${name}`)
+    return digest.some((one) => wanted?.includes(one))
+  }
   const decisive = criterion.join === '$or'
   let result: boolean | undefined = !decisive
   for (const part of criterion.of) {
@@ -27,13 +33,22 @@ export function meets(criterion: AqlCriterion, valuesOf: FieldValues, counter: S
 }
 
 export function comparisonsIn(criterion: AqlCriterion): AqlComparison[] {
-  return 'field' in criterion ? [criterion] : criterion.of.flatMap(comparisonsIn)
+  if ('of' in criterion) return criterion.of.flatMap(comparisonsIn)
+  return 'field' in criterion ? [criterion] : []
+}
+
+/** False if only the files of builds can match, and the repository has none of them. */
+export function mayBeIn(criterion: AqlCriterion, key: string): boolean {
+  if ('of' in criterion) return criterion.of[criterion.join === '$or' ? 'some' : 'every']((part) => mayBeIn(part, key))
+  return !('holders' in criterion) || criterion.holders.has(key)
 }
 
 /** The criteria that `jf` writes for `--exclusions`. */
 export function exclusionsIn(criterion: AqlCriterion): AqlCriterion[] {
   const excludes = ({ field, isPattern, isNegated }: AqlComparison) => isPattern && isNegated && !field.startsWith('@')
-  return 'of' in criterion ? criterion.of.filter((part) => 'of' in part && comparisonsIn(part).every(excludes)) : []
+  const isExclusion = (part: AqlCriterion) =>
+    'of' in part && comparisonsIn(part).length > 0 && comparisonsIn(part).every(excludes)
+  return 'of' in criterion ? criterion.of.filter(isExclusion) : []
 }
 
 /** Prefixes that cover the paths of all matching items, in a repository with these names. */
@@ -44,6 +59,7 @@ export function prefixesOf(criterion: AqlCriterion, names: readonly string[], co
     const isAnywhere = criterion.field !== 'path' || criterion.isNegated || isMatch(criterion, '.', counter)
     return [isAnywhere ? '' : beginningOf(criterion)]
   }
+  if ('digests' in criterion) return withoutNestedPrefixes([...criterion.digests.keys()])
   const parts = criterion.of.map((part) => prefixesOf(part, names, counter))
   if (criterion.join === '$or') return withoutNestedPrefixes(parts.flat())
   const required = criterion.of.filter((part): part is AqlComparison => 'field' in part && !part.isNegated)

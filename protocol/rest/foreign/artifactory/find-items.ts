@@ -8,11 +8,13 @@ import { byBytes } from '../../../runtime/byte-order.js'
 import { pace } from '../../../runtime/reading/pace.js'
 import type { SearchBudget } from '../budget.js'
 import type { ForeignCall } from '../call.js'
+import { laidOutReply } from '../layout.js'
 import type { FileScan, ScannedRepository } from '../scan.js'
 import { firstSorted } from '../sorted.js'
 import { matchesWildcards } from '../wildcards.js'
 import { type AqlCriterion, type AqlQuery, type ItemField, parseAql } from './aql.js'
-import { comparisonsIn, exclusionsIn, type FieldValues, meets, prefixesOf } from './criteria.js'
+import { latestBuildItems, withBuildFiles } from './build-criteria.js'
+import { comparisonsIn, exclusionsIn, type FieldValues, mayBeIn, meets, prefixesOf } from './criteria.js'
 import { itemsIn, type StoredItem } from './items.js'
 import { type PropertyLists, propertyListsIn } from './property-lists.js'
 
@@ -36,13 +38,17 @@ const FIELDS: Readonly<Record<string, (item: StoredItem) => string | number | un
   sha256: ({ file }) => file?.digest,
 } satisfies Record<ItemField, (item: StoredItem) => unknown>
 
-export async function findItems({ request, scan }: ForeignCall): Promise<Reply> {
+export async function findItems(call: ForeignCall): Promise<Reply> {
+  const { request, scan } = call
   const query = parseAql((await readAll(request, QUERY_BYTES)).toString())
   const { offset, limit } = query
   const range = (total: number) => ({
     range: { start_pos: offset, end_pos: total, total, ...(Number.isFinite(limit) && { limit }) },
   })
-  return scan.budget.listReply('results', results(scan, query), range)
+  const latest = await latestBuildItems(call, query)
+  if (latest) return laidOutReply({ results: latest, ...range(latest.length) })
+  const criterion = await withBuildFiles(call, query.criterion)
+  return scan.budget.listReply('results', results(scan, { ...query, criterion }), range)
 }
 
 async function* results(scan: FileScan, query: AqlQuery): AsyncGenerator<object> {
@@ -115,6 +121,7 @@ function repositoriesFor(scan: FileScan, criterion: AqlCriterion): ScannedReposi
     const others = namesOf(record).filter((name) => !names.includes(name))
     return (
       !named.has(record.key) &&
+      mayBeIn(criterion, record.key) &&
       meets(criterion, (field) => (field === 'repo' ? others : undefined), scan.budget) !== false
     )
   }

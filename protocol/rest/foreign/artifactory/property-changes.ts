@@ -5,11 +5,11 @@ import type { RepositoryRecord } from '../../../contract/records/repositories.js
 import { readJson } from '../../../http/body.js'
 import { encodePath } from '../../../http/path.js'
 import { empty, type Reply } from '../../../http/reply.js'
-import { withRequestView } from '../../../http/request.js'
 import { touches } from '../../../registry/access/denied-files.js'
 import { requireAccess } from '../../../registry/access/refusal.js'
 import { RegistryError } from '../../../runtime/errors.js'
 import { type ForeignCall, notOffered } from '../call.js'
+import { callOwnApi } from './own-api.js'
 import { ownProperties, type PropertyLists, splitPair, splitValues } from './property-lists.js'
 import { requireItem } from './storage.js'
 
@@ -66,18 +66,7 @@ async function change(call: ForeignCall, set: PropertyLists, removed: string[]):
     throw notOffered('properties of folders', 'Set them on the files, as in: jf rt set-props "KEY/FOLDER/*" NAME=VALUE')
   refuseDenied(call, repository.record, path)
   const properties = { ...Object.fromEntries(removed.map((name) => [propertyName(name), null])), ...ownProperties(set) }
-  async function* body(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(JSON.stringify({ properties }))
-  }
   const { key } = await repository.holderOf(file)
-  const own = withRequestView(call.request, {
-    path: `/api/v1/repositories/${key}/artifacts/${encodePath(path)}`,
-    query: '',
-  })
-  const reply = await call.parts.api(
-    { ...own, method: 'PATCH', headers: new Map(), length: undefined, body: body() },
-    call.principal,
-  )
-  if (!reply) throw new Error('the REST interface cannot change properties')
-  return reply.status === 200 ? empty() : reply
+  await callOwnApi(call, 'PATCH', `/repositories/${key}/artifacts/${encodePath(path)}`, { body: { properties } })
+  return empty()
 }
