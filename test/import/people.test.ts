@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { hash, pbkdf2Sync } from 'node:crypto'
 import { after, before, beforeEach, describe, it } from 'node:test'
+import { readApplied, writeApplied } from '../../primary/import/people/applied.js'
 import { planPeople } from '../../primary/import/people/apply.js'
 import { excludedAnt, includedAnt } from '../../primary/import/people/paths.js'
 import type { SourcePeople, SourceRight, SourceUser } from '../../primary/import/people/people.js'
@@ -11,6 +12,7 @@ import { ProductFormats } from '../../primary/import/sources/known-formats.js'
 import { admissionOf } from '../../primary/people/identity/admission.js'
 import { Federation } from '../../primary/people/identity/federation.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'
+import type { Action, GrantRecord } from '../../protocol/contract/records/people.js'
 import { pairToken } from '../../protocol/registry/access/imported.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { basic, type PeopleWorld, peopleWorld } from './people-world.js'
@@ -46,6 +48,35 @@ const TEAM = people(
   [person('Ann', { groups: ['devs'], passwordHash: HASH }), person('bob', { groups: ['devs'] })],
   [reads(DEVS)],
 )
+
+const BOB_WRITES = reads({ kind: 'user', name: 'bob' }, { actions: ['write'] })
+const SECRET = { except: [{ path: 'secret/' }] }
+const ANONYMOUS = { kind: 'user', name: 'anonymous' } as const
+const READ: Action[] = ['read']
+const PART = { kind: 'group', name: 'devs-restricted-0a1b2c' } as const
+/** Earlier releases imitated an exception like this. */
+const RESTRICTED: Omit<GrantRecord, 'id'>[] = [
+  { subject: PART, repository: 'libs', path: 'secret/', actions: [], effect: 'deny', denied: READ },
+  { subject: PART, repository: 'libs', path: '', actions: READ },
+]
+
+function putGrant(id: string, record: GrantRecord | null) {
+  return world.accounts.directory.commit([{ kind: 'access', subject: 'grant', id, record }], 'admin')
+}
+
+/** Leaves behind what a round of an earlier release left: grants of which it noted only the ids. */
+async function importedEarlier(grants: Omit<GrantRecord, 'id'>[], groups = ['devs']): Promise<GrantRecord[]> {
+  const { source } = world.target
+  await world.apply(people(TEAM.users.map((user) => ({ ...user, groups }))))
+  const records = grants.map((grant) => ({
+    id: `imported-${hash('sha256', JSON.stringify([source, grant])).slice(0, 27)}`,
+    ...grant,
+  }))
+  for (const record of records) await putGrant(record.id, record)
+  const applied = await readApplied(database.pool, source)
+  await writeApplied(database.pool, source, { ...applied, grant: new Map(records.map(({ id }) => [id, true])) })
+  return records
+}
 
 describe('importing people and rights', () => {
   it('a plan of people writes nothing, and applying twice changes nothing', async () => {
@@ -136,6 +167,64 @@ describe('importing people and rights', () => {
     await world.apply({ ...TEAM, rights: [reads({ kind: 'everybody' }, { except: [{ path: 'secret/' }] })] })
     for (const name of [undefined, 'other', 'ann']) assert.equal(world.may(name, 'read', 'libs', 'secret/a'), false)
     for (const name of [undefined, 'other', 'ann']) assert.ok(world.may(name, 'read', 'libs', 'open/a'))
+    assert.equal(world.state.accessAll('grant').length, 1)
+  })
+
+  for (const edit of ['removed', 'narrowed'])
+    it(`a grant that was ${edit} here does not come back when the source changes its rule`, async () => {
+      const withRule = (more: Partial<SourceRight>) => ({ ...TEAM, rights: [reads(DEVS, more), BOB_WRITES] })
+      await world.apply(withRule({}))
+      const grant = world.state.accessAll('grant').find(({ subject }) => subject.name === 'devs') ?? assert.fail()
+      await putGrant(grant.id, edit === 'removed' ? null : { ...grant, path: 'docs/' })
+      for (const path of ['a/', 'a/', 'b/']) {
+        const { losses } = await world.apply(withRule({ except: [{ path }] }))
+        assert.ok(!world.may('ann', 'read', 'libs', 'open/a') && world.may('bob', 'write', 'libs'))
+        assert.equal(losses.length, 1)
+        assert.ok(losses[0]?.endsWith(`cairn grant create libs --group devs --action read --except ${path}`), losses[0])
+      }
+    })
+
+  for (const log of ['has', 'has lost'])
+    it(`a right that was removed after an earlier release's import stays away if the log ${log} its record`, async (t) => {
+      const letters = ['a', 'b'].map((path) => ({ subject: ANONYMOUS, repository: 'libs', path, actions: READ }))
+      const [removed = assert.fail()] = await importedEarlier(letters)
+      await putGrant(removed.id, null)
+      t.after(() => database.pool.query('delete from record'))
+      if (log === 'has')
+        await database.pool.query(
+          `insert into record (kind, scope, name, sub, since, until, value) values ('access', $1, 'grant', $2, 1, 2, $3)`,
+          [FLEET, removed.id, JSON.stringify(removed)],
+        )
+      const { losses } = await world.apply({ ...TEAM, rights: [reads({ kind: 'everybody' }, SECRET), BOB_WRITES] })
+      assert.ok(!world.may(undefined, 'read', 'libs', 'a/x'))
+      assert.match(losses.join(), /A grant for anonymous is left out/)
+      assert.equal(world.may('bob', 'write', 'libs'), log === 'has')
+    })
+
+  it("an earlier release's untouched grants are replaced without a difference", async () => {
+    await importedEarlier(RESTRICTED, ['devs', PART.name])
+    assert.deepEqual((await world.apply({ ...TEAM, rights: [reads(DEVS, SECRET)] })).losses, [])
+    assert.equal(world.state.accessAll('grant').length, 1)
+    assert.ok(world.may('ann', 'read', 'libs', 'open/a') && !world.may('ann', 'read', 'libs', 'secret/a'))
+  })
+
+  it('a user who was taken out of a group that an earlier release made up does not get its right back', async () => {
+    await importedEarlier(RESTRICTED, ['devs', PART.name])
+    await world.accounts.users.update('ann', { groups: ['devs'] }, 'admin')
+    const { losses } = await world.apply({ ...TEAM, rights: [reads(DEVS, SECRET)] })
+    assert.ok(!world.may('ann', 'read', 'libs', 'open/a'))
+    assert.match(losses.join(), /A grant for devs is left out/)
+  })
+
+  it("an earlier release's deny stays while it overrides a grant that was made here", async () => {
+    await importedEarlier(RESTRICTED, ['devs', PART.name])
+    await putGrant('own', { id: 'own', subject: DEVS, repository: '*', path: '', actions: READ })
+    const round = () => world.apply({ ...TEAM, rights: [reads(DEVS, SECRET)] })
+    await round()
+    assert.match((await round()).losses.join(), /The imported deny for devs-restricted-\w+ in libs stays/)
+    assert.ok(world.may('ann', 'read', 'libs', 'open/a') && !world.may('ann', 'read', 'libs', 'secret/a'))
+    await putGrant('own', null)
+    assert.deepEqual((await round()).losses, [])
     assert.equal(world.state.accessAll('grant').length, 1)
   })
 

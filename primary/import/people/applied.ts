@@ -1,7 +1,7 @@
 /** The table `imported_access`: what the last round took from a source. A round compares with it, and so leaves changes made here alone. */
 import type pg from 'pg'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
-import type { TokenRecord } from '../../../protocol/contract/records/people.js'
+import type { GrantRecord, TokenRecord } from '../../../protocol/contract/records/people.js'
 
 export interface AppliedUser {
   /** `SourceUser.id`. */
@@ -16,10 +16,17 @@ export interface AppliedUser {
   doubt?: string | undefined
 }
 
+export interface AppliedGrant {
+  record: GrantRecord
+  /** The grant was not written (edited-grants.ts). */
+  isLeftOut?: true
+}
+
 interface AppliedValues {
   user: AppliedUser
   group: true
-  grant: true
+  /** true: an earlier release has imported the grant. */
+  grant: AppliedGrant | true
 }
 
 /** The keys are names or ids. null: a round began to write the record, and may not have finished. */

@@ -9,6 +9,7 @@ import type { UserRecord } from '../../../protocol/contract/records/people.js'
 import type { PrimaryAccounts } from '../../people/accounts/accounts.js'
 import { foreignCheck } from '../../people/accounts/foreign/hash.js'
 import { type Applied, type AppliedUser, readApplied, writeApplied } from './applied.js'
+import { editsInWords, findGrantEdits, type GrantEdits } from './edited-grants.js'
 import type { SourcePeople } from './people.js'
 import { doubtAbout, doubtAboutPassword, doubtInWords, isSuccessor, ONLY_NAMES } from './reused-names.js'
 import { translatePeople, type WantedPeople, type WantedUser } from './translate.js'
@@ -49,18 +50,23 @@ export async function planPeople(people: SourcePeople, target: PeopleImport): Pr
 
 export async function applyPeople(people: SourcePeople, target: PeopleImport, by: string): Promise<PeopleSummary> {
   const { pool, source, accounts } = target
-  const { wanted, before, summary, successors, doubts } = await prepare(people, target)
+  const { wanted, before, summary, successors, doubts, edits } = await prepare(people, target)
   for (const name of successors) await removePredecessor(name, wanted, before, target, by)
+  const spared = sparedGrants(edits)
   const after: Applied = {
     user: new Map(wanted.users.map((user) => [user.name, stateOf(user)])),
     group: new Map([...before.group.keys(), ...wanted.groups.map(({ name }) => name)].map((name) => [name, true])),
-    grant: new Map(wanted.grants.map(({ id }) => [id, true])),
+    grant: new Map([...wanted.grants.map((record) => [record.id, { record }] as const), ...spared]),
   }
   const { user, group, grant } = before
   await writeApplied(pool, source, {
     user: begun(user, after.user),
     group: begun(group, after.group),
-    grant: begun(grant, after.grant),
+    // If the round breaks off, the next one must not take the grants that this one has removed for an administrator's edits.
+    grant: new Map([
+      ...[...begun(grant, after.grant)].map(([id, last]) => [id, after.grant.has(id) ? last : null] as const),
+      ...spared,
+    ]),
   })
   for (const one of wanted.users) {
     const doubt = await applyUser(one, doubts.get(one.name), before, target, by)
@@ -76,7 +82,7 @@ export async function applyPeople(people: SourcePeople, target: PeopleImport, by
     after.user.set(name, gone)
   }
   await accounts.directory.turn.run(async () => {
-    const steps = accessSteps(wanted, before, target)
+    const steps = accessSteps(wanted, before, spared, target)
     for (let i = 0; i < steps.length; i += STEPS) await accounts.directory.commit(steps.slice(i, i + STEPS), by)
   })
   await writeApplied(pool, source, after)
@@ -92,6 +98,13 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
     note: (sentence) => void notes.add(sentence),
     noteLoss: (sentence) => void losses.add(sentence),
   })
+  const edits = await findGrantEdits(wanted.grants, before, { pool, directory: accounts.directory, source })
+  for (const sentence of editsInWords(edits)) losses.add(sentence)
+  // A deny that stays keeps the members of its group, also if an earlier release has made up that group.
+  const denied = new Set(edits.keptDenies.flatMap(({ subject }) => (subject.kind === 'group' ? subject.name : [])))
+  for (const { name } of wanted.groups) denied.delete(name)
+  for (const { name, groups } of wanted.users)
+    for (const group of before.user.get(name)?.groups ?? []) if (denied.has(group)) groups.add(group)
   const own = wanted.users.filter(({ joins }) => !joins)
   const administrators = own.filter(({ user }) => user.admin).map(({ name }) => name)
   const successors = own.filter((one) => isSuccessor(one, before, accounts.directory)).map(({ name }) => name)
@@ -128,7 +141,14 @@ async function prepare(people: SourcePeople, { pool, accounts, source, options, 
   const more = sentences.length > MAX_NOTES ? [`${sentences.length - MAX_NOTES} more notes are not shown.`] : []
   const counts = { users: wanted.users.length, groups: wanted.groups.length, grants: wanted.grants.length }
   const summary = { ...counts, notes: [...sentences.slice(0, MAX_NOTES), ...more], losses: [...losses] }
-  return { wanted, before, successors, doubts, summary }
+  return { wanted, before, successors, doubts, summary, edits }
+}
+
+/** The grants that the round neither adds nor removes, with what it notes about each. */
+function sparedGrants({ leftOut, keptDenies }: GrantEdits): Applied['grant'] {
+  const spared: Applied['grant'] = new Map(keptDenies.map(({ id }) => [id, true]))
+  for (const record of leftOut) spared.set(record.id, { record, isLeftOut: true })
+  return spared
 }
 
 /** Removes the account, whose credentials must not reach the rights of the name's new holder, and lets the round create it again. */
@@ -195,6 +215,7 @@ async function updateUser(name: string, last: AppliedUser, next: AppliedUser, ta
 function accessSteps(
   { groups, grants }: WantedPeople,
   before: Applied,
+  spared: Applied['grant'],
   { accounts: { directory } }: PeopleImport,
 ): Step[] {
   const createdAt = new Date().toISOString()
@@ -206,12 +227,11 @@ function accessSteps(
   const hereIds = new Set(here.map(({ id }) => id))
   const exists = ({ kind, name }: { kind: string; name: string }) =>
     kind !== 'user' || name === 'anonymous' || directory.user(name)
-  const added = grants.filter(({ id, subject }) => !before.grant.get(id) && !hereIds.has(id) && exists(subject))
-  const removed = here.filter(({ id }) => before.grant.has(id) && !wantedIds.has(id))
-  const add = (effect?: 'deny') =>
-    added
-      .filter((grant) => grant.effect === effect)
-      .map((record): Step => ({ kind: 'access', subject: 'grant', id: record.id, record }))
+  const added = grants.filter(
+    ({ id, subject }) => !before.grant.get(id) && !hereIds.has(id) && !spared.has(id) && exists(subject),
+  )
+  const removed = here.filter(({ id }) => before.grant.has(id) && !wantedIds.has(id) && !spared.has(id))
+  const add = added.map((record): Step => ({ kind: 'access', subject: 'grant', id: record.id, record }))
   const remove = (effect?: 'deny') =>
     removed
       .filter((grant) => grant.effect === effect)
@@ -224,7 +244,7 @@ function accessSteps(
       record: { name, description: description.slice(0, 500), createdAt },
     }
   })
-  return [...described, ...remove(), ...add('deny'), ...add(), ...remove('deny')]
+  return [...described, ...remove(), ...add, ...remove('deny')]
 }
 
 function stateOf({ user, groups }: WantedUser): AppliedUser {

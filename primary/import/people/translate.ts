@@ -30,6 +30,14 @@ export function translatePeople(people: SourcePeople, keys: ReadonlyMap<string, 
   return new Translation(people, keys, naming).wanted()
 }
 
+/** The id follows from what the grant says, so a grant that no longer matches its id was edited here. The order of the fields is fixed. */
+export function importedGrantId(source: string, grant: Omit<GrantRecord, 'id'>): string {
+  const { repository, path, exact, within, except, actions, effect, denied, role } = grant
+  const subject = { kind: grant.subject.kind, name: grant.subject.name }
+  const says = { subject, repository, path, exact, within, except, actions, effect, denied, role }
+  return `imported-${sha256(JSON.stringify([source, says])).slice(0, 27)}`
+}
+
 class Translation {
   readonly #rights: SourceRight[]
   readonly #keys: ReadonlyMap<string, string>
@@ -86,7 +94,7 @@ class Translation {
       const exceptions = new Set(except.filter((one) => overlaps(one, path)).map(writtenException))
       const where = storedPaths({ ...path, except: [...exceptions] }, 'allow')
       const grant = { subject, repository: key, ...where, actions: [...new Set(actions)].sort() }
-      const id = `imported-${sha256(JSON.stringify([this.#naming.source, grant])).slice(0, 27)}`
+      const id = importedGrantId(this.#naming.source, grant)
       this.#grants.set(id, { id, ...grant })
     }
   }
