@@ -181,9 +181,13 @@ export class Client {
     if (reply.ok || request.accept?.includes(reply.status)) return reply
     const isLogin = path.startsWith('/api/v1/auth/login') || path.startsWith('/api/v1/auth/oidc')
     const proxy = this.#send ? undefined : await connections.proxyTo(new URL(this.url))
-    const error = await refusal(reply, this.url, this.#token === undefined && !isLogin, proxy?.url.host)
-    if (error.message !== UNKNOWN_ROUTE || !path.startsWith('/api/v1/')) throw error
-    const lacking = `${this.url} does not know ${method} ${path.replace(/\?.*/s, '')}`
+    const text = await readText(reply, MAX_ERROR_BYTES).catch(() => '')
+    const error = refusal(reply, text, this.url, this.#token === undefined && !isLogin, proxy?.url.host)
+    const route = path.replace(/\?.*/s, '')
+    // A repository at the root of the host answers for unknown routes, in the shape of its format.
+    const isUnknown = error.message === UNKNOWN_ROUTE || text.includes(`There is no ${route.slice(1)} in `)
+    if (!isUnknown || !path.startsWith('/api/v1/')) throw error
+    const lacking = `${this.url} does not know ${method} ${route}`
     throw new RegistryError('missing', `The primary is older than this command, and must be upgraded: ${lacking}`, {
       code: PRIMARY_TOO_OLD,
     })
@@ -209,6 +213,11 @@ function pathOf(route: RestRoute, request: CheckedRequest): string {
 function rawRequestOf({ body, content, headers = {}, accept = [] }: CheckedRequest): RawRequest {
   if (body === undefined) return { headers, accept, ...(content !== undefined && { body: content }) }
   return { headers: { 'content-type': 'application/json', ...headers }, accept, body: JSON.stringify(body) }
+}
+
+/** For `catch`, where a command can do without a reply that an older primary does not have. */
+export function ifOlderPrimary(error: unknown): undefined {
+  if (!(error instanceof RegistryError && error.code === PRIMARY_TOO_OLD)) throw error
 }
 
 /** A list in a reply. It is empty if a registry of another version has not sent it, whatever its type says. */
@@ -242,8 +251,7 @@ function bodyOf(body: StreamedBody): NonNullable<RequestInit['body']> {
   return ReadableStream.from(body) as NonNullable<RequestInit['body']>
 }
 
-async function refusal(reply: Response, url: string, mayLogIn: boolean, proxy?: string): Promise<RegistryError> {
-  const text = await readText(reply, MAX_ERROR_BYTES).catch(() => '')
+function refusal(reply: Response, text: string, url: string, mayLogIn: boolean, proxy?: string): RegistryError {
   const document = record(jsonIn(text))
   const said = [document.detail, document.error, document.title].find((text) => typeof text === 'string' && text !== '')
   const answer = typeof said === 'string' ? printable(said) : foreignAnswer(reply.status, url, proxy)

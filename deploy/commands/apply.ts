@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { type Command, Option } from 'commander'
 import { configurationHead, configurationResult } from '../../protocol/rest/shapes/configuration.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { Client, type ClientOptions, PRIMARY_TOO_OLD } from '../client.js'
+import { Client, type ClientOptions } from '../client.js'
 import { EXIT, usageError } from '../exit-code.js'
 import { type ClientFlags, connect, counted, print, registryFor, type Terminal } from '../terminal.js'
 import { type FollowedRun, followRun, showProgress } from './apply-progress.js'
@@ -98,13 +98,21 @@ async function submit(paths: string[], flags: ApplyFlags, terminal: Terminal) {
   const documents = [...request.documents, ...(owner === undefined ? [] : [{ file: '--owner', content: { owner } }])]
   const content = JSON.stringify({ ...request, documents, prune, take_over: takeOver, lift })
   const registry = await registryFor(flags, terminal)
-  const run = flags.dryRun
-    ? await askOnce('POST /configuration/plan', registry, content, terminal)
-    : await followRun(registry, content, terminal).catch((error: unknown) => {
-        if (!(error instanceof RegistryError) || error.code !== PRIMARY_TOO_OLD) throw error
-        return askOnce('POST /configuration/apply', registry, content, terminal)
-      })
-  return { run, locate }
+  if (!flags.dryRun && (await reportsProgress(registry)))
+    return { run: await followRun(registry, content, terminal), locate }
+  const route = flags.dryRun ? 'POST /configuration/plan' : 'POST /configuration/apply'
+  return { run: await askOnce(route, registry, content, terminal), locate }
+}
+
+/**
+ * Asks before the files are sent. An older primary passes an unknown route to the repository at the root of its host, and a generic one
+ * would store the files with their secrets.
+ */
+async function reportsProgress(registry: ClientOptions): Promise<boolean> {
+  const request = { accept: [403, 404, 405], signal: AbortSignal.timeout(APPLY_MS) }
+  const { status, body } = await new Client(registry).raw('GET', '/api/v1/configuration/runs', request)
+  await body?.cancel()
+  return status === 405
 }
 
 async function askOnce(

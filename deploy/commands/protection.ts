@@ -1,7 +1,6 @@
 /** `cairn protection …`: what protects the registry, what waits for a person, and a sensible start. */
 import type { Command } from 'commander'
-import { RegistryError } from '../../protocol/runtime/errors.js'
-import { listOf, PRIMARY_TOO_OLD, printable } from '../client.js'
+import { ifOlderPrimary, listOf, printable } from '../client.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, connect, print, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, repeatable, wholeNumber } from './options.js'
@@ -67,11 +66,6 @@ function showCommand(terminal: Terminal): Command {
         [...(counted ? [countsText(counted)] : []), ...guards.map(guardText)].join('\n\n'),
       )
     })
-}
-
-/** A primary of the previous version has no counts. */
-function ifOlderPrimary(error: unknown): undefined {
-  if (!(error instanceof RegistryError && error.code === PRIMARY_TOO_OLD)) throw error
 }
 
 /** With many repositories, only those with missing data are named. */

@@ -4,7 +4,7 @@ import { diskSentence } from '../../protocol/rest/shapes/disk.js'
 import { basisWords, fullWords } from '../../protocol/rest/shapes/forecast.js'
 import type { QuotaForecast } from '../../protocol/rest/shapes/usage-history.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import type { Client } from '../client.js'
+import { type Client, ifOlderPrimary } from '../client.js'
 import type { ItemOf, ReplyOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, size, type Terminal, tableOf } from '../terminal.js'
 import { clientCommand, wholeNumber } from './options.js'
@@ -91,11 +91,11 @@ async function repositories(client: Client, flags: UsageFlags, terminal: Termina
     ? `The content store held ${size(store.bytes)} at ${store.at}.`
     : 'The content store is measured by garbage collection, which has not run yet (cairn job run garbage).'
   const disk = await client.call('GET /disk')
-  const { items: quotas } = await client.call('GET /usage/quotas', { query: { limit: 1000 } })
+  const quotas = await client.all('GET /usage/quotas', { query: { limit: 1000 } }).catch(ifOlderPrimary)
   print(terminal, flags, { store, repositories: found, disk, quotas }, () =>
     [
       `${tableOf(REPOSITORIES, found)}\n${sentence}`,
-      ...quotaTable(quotas),
+      ...quotaTable(quotas ?? []),
       `${size(disk.free_bytes)} of ${size(disk.total_bytes)} are free. ${diskSentence(disk, Date.now())}\n${basisWords(disk, size)}`,
     ].join('\n\n'),
   )
