@@ -23,6 +23,7 @@ const ENDPOINTS = primaryEndpoints(apiParts({ formats })).filter(
 const QUERIES: Record<string, string[]> = {
   'names.list': ['kind=repository', 'kind=project'],
   'who_uses.get': ['q=plain'],
+  'who_uses.names': ['q=plain', 'q=hus', 'q=hsuh'],
   'log.consistency': ['from=1'],
   'search.artifacts': ['name=*'],
   'search.packages': ['q=app'],
@@ -58,6 +59,7 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
     'subscriptions.test': ['test-messages', {}],
     'subscriptions.update': ['subscriptions/any', { has_left: true }],
     'subscriptions.delete': ['subscriptions/any'],
+    'configuration.plan': 'It is for administrators, and works on a copy.',
     'export.create': ['export', {}],
     'sbom.detach': 'It demands the right to delete the file.',
     'lock_surveys.create': 'It is for auditors.',

@@ -52,11 +52,12 @@ it('deploy/ reaches REST only by routes, and reads no reply as a mere record', (
       .filter((path) => path.endsWith('.ts') && pattern.test(readFileSync(join(folder, path), 'utf8')))
       .sort()
   assert.deepEqual(filesWith(/['`}]\/api\/v1/), ['client.ts', 'rest-path.ts', 'routes.ts'])
-  // These read refusals, /ready, files, errors of the disk and lines of logs.
+  // These read refusals, /ready, files, errors of the disk and of commands, and lines of logs.
   assert.deepEqual(filesWith(/json-record\.js'/), [
     'client.ts',
     'commands/status.ts',
     'credentials.ts',
+    'doctor/installation.ts',
     'transfer/access-log.ts',
     'transfer/import.ts',
     'up/last-sentence.ts',

@@ -1,6 +1,6 @@
 /**
  * Every format through the same promotion. Its script publishes in the first stage; everything there becomes a release, and the script's
- * reads must then work in the second stage as they do in a remote repository.
+ * reads must then work in the second stage as they do in a remote repository. The same holds for a move into a third repository.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
@@ -34,6 +34,13 @@ describe('promoting and rolling back', () => {
   })
   after(() => staged?.fleet.close())
 
+  const placeIn = (written: string, key: string): Place => ({
+    writeTo: `${staged.fleet.primaryUrl}/repository/${written}`,
+    readFrom: `${staged.fleet.primaryUrl}/repository/${key}`,
+    send: (url, init = {}) => fetch(url, init as RequestInit),
+    authorization: staged.fleet.admin,
+    user: { name: 'admin', password: ADMIN_PASSWORD },
+  })
   const filesIn = async (key: string) => {
     const page = await staged.fleet.api('GET', `/api/v1/repositories/${key}/artifacts?limit=1000`)
     return (page as { items: ListedFile[] }).items.filter((file) => !isIndexSet(file.package))
@@ -44,14 +51,7 @@ describe('promoting and rolling back', () => {
       const { fleet, admin } = staged
       const format = formats.find((one) => one.name === name) ?? assert.fail()
       const [first, second] = [`${name}-s1`, `${name}-s2`]
-      const placeAt = (key: string): Place => ({
-        writeTo: `${fleet.primaryUrl}/repository/${first}`,
-        readFrom: `${fleet.primaryUrl}/repository/${key}`,
-        send: (url, init = {}) => fetch(url, init as RequestInit),
-        authorization: fleet.admin,
-        user: { name: 'admin', password: ADMIN_PASSWORD },
-      })
-      for (const step of writes) await step.run(placeAt(first))
+      for (const step of writes) await step.run(placeIn(first, first))
       const files = (await filesIn(first)).filter((file) => isAdmitted(format, file))
       await fleet.api('POST', '/api/v1/releases', { name, versions: files.map(({ path }) => `${first}/${path}`) })
       const promote = async () => {
@@ -65,7 +65,31 @@ describe('promoting and rolling back', () => {
       await admin.run(`release rollback s2 --release ${name}`)
       assert.deepEqual(await filesIn(second), [])
       await promote()
-      for (const step of reads) if (!step.hosted && step.name !== READS_LOOSE_BLOB) await step.run(placeAt(second))
+      for (const step of reads)
+        if (!step.hosted && step.name !== READS_LOOSE_BLOB) await step.run(placeIn(first, second))
+    })
+
+  for (const { format: name, reads } of stagedScripts)
+    it(`moves everything that the script of ${name} has published, and loses no file`, async () => {
+      const { fleet } = staged
+      const format = formats.find((one) => one.name === name) ?? assert.fail()
+      const [from, to] = [`${name}-s1`, `${name}-moved`]
+      await fleet.api('POST', '/api/v1/repositories', { key: to, format: name, is_public: true })
+      const versionsIn = async (key: string) =>
+        (await filesIn(key)).filter((file) => isAdmitted(format, file)).map(({ path, sha256 }) => ({ path, sha256 }))
+      const files = await versionsIn(from)
+      // The groups of an RPM repository are no version that could be removed.
+      const staying = files.filter(({ path }) => format.isPermanent || path.endsWith('comps.xml'))
+      const transfer = (some: typeof files, move: boolean) =>
+        some.length > 0 &&
+        fleet.api('POST', '/api/v1/transfers', { from, to, move, files: some.map(({ path }) => ({ path })) })
+      await transfer(staying, false)
+      await transfer(
+        files.filter((file) => !staying.includes(file)),
+        true,
+      )
+      assert.deepEqual([await versionsIn(from), await versionsIn(to)], [staying, files])
+      for (const step of reads) if (!step.hosted && step.name !== READS_LOOSE_BLOB) await step.run(placeIn(to, to))
     })
 
   it('an Alpine version that has got another folder is promoted again, and rolled back to its earlier files', async () => {

@@ -26,9 +26,9 @@ export const overviewPages: readonly AdminPage[] = [
   {
     path: '/admin/operations',
     link: { text: 'Overview', for: 'auditor' },
-    show: async ({ rest, nowMs, path }) => ({
+    show: async ({ rest, nowMs, path, administers }) => ({
       title: 'Overview',
-      content: [await inboxSection(rest), live(path, await operationsNow(rest, nowMs))],
+      content: [await inboxSection(rest, administers), live(path, await operationsNow(rest, nowMs))],
     }),
     live: ({ rest, nowMs }) => operationsNow(rest, nowMs),
   },

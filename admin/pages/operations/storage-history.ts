@@ -19,7 +19,7 @@ import { downloadCard } from '../packages/downloads.js'
 import { adminPath, type PageContext } from '../page.js'
 
 const PERIODS = [
-  ['7', 'Week'],
+  ['7', '7 days'],
   ['30', '30 days'],
   ['90', '90 days'],
   ['365', 'Year'],

@@ -31,7 +31,7 @@ const PATH = '/admin/protection/severities'
 const PER_PAGE = '50'
 const MOST_REPOSITORIES = 100
 const PERIODS = [
-  ['7', 'Week'],
+  ['7', '7 days'],
   ['30', '30 days'],
   ['90', '90 days'],
 ] as const

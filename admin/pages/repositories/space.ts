@@ -37,14 +37,14 @@ const repository: AdminPage = {
     const key = params.repository ?? ''
     const order = chosen(PACKAGE_ORDERS, query)
     const after = query.get('after')
-    const known = await repositoryOf(rest, params)
-    const title = `Storage in ${key}`
-    if (known.repo_type === 'virtual') return { title, content: await virtualDownloads(known, context) }
     const found = await rest.get(api`/repositories/${key}/usage`, packageUsageList, {
       order,
       after: after ?? undefined,
       limit: PER_PAGE,
     })
+    const known = await repositoryOf(rest, params)
+    const title = `Storage in ${key}`
+    if (known.repo_type === 'virtual') return { title, content: await virtualDownloads(known, context) }
     const period = historyPeriod(context)
     const history = await rest.find(api`/repositories/${key}/usage/history`, repositoryHistoryShape, {
       days: period.days,

@@ -228,6 +228,7 @@ describe('access', () => {
         actions: ['read'],
         path: '',
         is_exact: false,
+        except: [],
         holder: 'group',
         grant: 'g1',
         project: null,
