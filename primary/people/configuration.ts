@@ -16,6 +16,7 @@ import type { ProcessParts } from '../feature.js'
 import { PrimaryAccounts } from './accounts/accounts.js'
 import { BreachedPasswords } from './accounts/breached.js'
 import { grantSection } from './accounts/grants.section.js'
+import { otherAccess } from './accounts/other-access.js'
 import { PasswordHashes } from './accounts/password.js'
 import { projectSections } from './accounts/projects.section.js'
 import { userSection } from './accounts/users.section.js'
@@ -76,6 +77,7 @@ export function sections(parts: PeopleConfigurationParts): (ConfigurationSection
         section: 'repositories',
         field: 'repository',
         alsoCompared: { repositories: ['is_public', 'project'], grants: ['is_exact'] },
+        uncontrolled: otherAccess,
       },
     },
     {

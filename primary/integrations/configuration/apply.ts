@@ -115,7 +115,7 @@ async function settleClaims(
       const isOwn = ownership.owns({ section, stored })
       // A resource that the file only found is released when the file stops describing it, unless the next run must spare its denies.
       if (claim && (!isOwn || claim.isMade || spared.has(claim) || unfinished.size > 0))
-        settled.set(stored, { ...claim, instance: stored.instance, owner: isOwn ? ownership.owner : claim.owner })
+        settled.set(stored, { ...claim, instance: stored.instance, ...(isOwn && ownership.signature) })
     }
   const tasks = plan.tasks.filter((task) => (task.stored ? !unfinished.has(task) : begun.has(task)))
   const entries = tasks.flatMap(({ entry }) => entry ?? [])
@@ -165,7 +165,7 @@ function claimOf(
     section: declared.name,
     name,
     instance: result?.instance ?? null,
-    owner: plan.ownership.owner,
+    ...plan.ownership.signature,
     file,
     isMade: stored ? plan.adopts(task) || plan.ownership.claimOn(task)?.isMade === true : declared.remove !== undefined,
     fields,

@@ -9,6 +9,8 @@ export interface ResourceClaim {
   /** null: the resource was about to be created when the claim was written. */
   instance: string | null
   owner: string
+  /** For an owner that an export has named: the path from which it was last applied. */
+  source?: string
   file: string
   /** The owner created or adopted the resource, and did not only find it. */
   isMade: boolean

@@ -10,6 +10,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { asJson, type BoundSection, type StoredResource } from './bound-section.js'
 import { directivesOf, type EntryDirective } from './directives.js'
+import { isExportOwner } from './export-owners.js'
 import { HIDDEN, referenceKey, referencesIn, replacedAt, type ValuePath, valueAt } from './references.js'
 import { isSize, Spelling, unknownWord, withSizeRead } from './spelling.js'
 import { standInAt, withStandIns } from './stand-ins.js'
@@ -85,7 +86,10 @@ export class FileEntries {
 
   #readHead(name: string, value: unknown, document: number): void {
     const { data, error } = configurationHead.safeParse({ [name]: value })
-    const differs = name !== '$schema' && (valueAt(this.head, [name]) ?? value) !== value
+    // The owner that an export names gives way to any other.
+    if (name === 'owner' && this.head.owner !== undefined && isExportOwner(value)) return
+    const givesWay = name === '$schema' || (name === 'owner' && isExportOwner(this.head.owner))
+    const differs = !givesWay && (valueAt(this.head, [name]) ?? value) !== value
     const message = error?.issues[0]?.message ?? (differs ? 'another file says something else' : undefined)
     if (message) this.problems.push({ document, path: [name], message: `${name}: ${message}` })
     else Object.assign(this.head, data)

@@ -1,11 +1,10 @@
 /** The registry's configuration as a document that applies without a change. Secrets become references to environment variables. */
 import type { FieldValues } from '../../../protocol/rest/resources/section.js'
 import type { BoundSection } from './bound-section.js'
+import { unusedExportOwner } from './export-owners.js'
 import { unknownMentions } from './pairing.js'
 import { replacedAt, valueAt } from './references.js'
 import { type ApplyTarget, readState } from './target.js'
-
-const DEFAULT_OWNER = 'registry'
 
 /** `owners`: the names that are in use. Two files with one owner would prune each other, so the export gets another one. */
 export async function exportConfiguration(
@@ -26,9 +25,7 @@ export async function exportConfiguration(
   }
   const unknownIn = unknownMentions(state)
   const variables = new Set<string>()
-  let owner = DEFAULT_OWNER
-  for (let number = 2; owners.has(owner); number++) owner = `${DEFAULT_OWNER}-${number}`
-  const document: Record<string, unknown> = { owner, adopt: true }
+  const document: Record<string, unknown> = { owner: unusedExportOwner(owners), adopt: true }
   for (const [section, resources] of state) {
     const entries = resources.map(({ values }) => ({
       ...entryOf(section, values, variables),

@@ -12,8 +12,9 @@ import { isSameValue, type StoredResource } from './bound-section.js'
 import type { Claims } from './claims.js'
 import { type Consequence, StateDifference } from './difference.js'
 import { FileEntries, type FileEntry, MOST_PROBLEMS, problemOf, type StoredState, spelledSecrets } from './entries.js'
+import { exportOwners } from './export-owners.js'
 import { belongsTo, Ownership } from './ownership.js'
-import { pair, unknownMentions } from './pairing.js'
+import { pair, unknownMentions, unmatchedAbsences } from './pairing.js'
 import { Removals } from './removals.js'
 import { type ApplyTarget, readState } from './target.js'
 import { isPruning, type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
@@ -49,9 +50,16 @@ export class ApplyPlan {
     await entries.read()
     problems.push(...entries.problems)
     if (problems.length > 0) return
-    const ownership = new Ownership(this.#request, claimed, entries.head.owner)
+    const exports = exportOwners(claimed, before, [...entries.all, ...entries.absent])
+    const ownership = new Ownership(this.#request, claimed, entries.head.owner, exports)
     this.ownership = ownership
     this.absent = entries.absent
+    if (ownership.namesake) {
+      const { name, source } = ownership.namesake
+      const message = `${source} was applied as ${name} too, and describes other resources. Give this file its own "owner: NAME". If it is the same file, apply with --take-over`
+      problems.push({ path: [], message })
+      return
+    }
 
     const prunes = this.#request.prune || entries.head.prune === true
     const removals = new Removals({ entries, ownership, prunes, lifts: this.#request.lift, notes, problems })
@@ -79,14 +87,20 @@ export class ApplyPlan {
     await this.#compare(difference, after, new Set([...journal.map(({ task }) => task), ...untried]))
     this.consequences = difference.consequences()
     this.#checkConsequences(unpruned)
-    removals.checkCompleteness(
-      after,
-      new Set([...difference.results].flatMap(([{ entry }, one]) => (entry ? one : []))),
-    )
+    const results = new Map([...difference.results].flatMap(([{ entry }, one]) => (entry ? [[one, entry]] : [])))
+    removals.checkCompleteness(after, results)
     const tried = entries.all.filter((entry) => !untried.some((task) => task.entry === entry))
     for (const fault of await faultsIn(target, tried))
       if (!faults.some(({ message }) => message === fault.message)) problems.push(fault)
     this.#noteLimits(entries.uncompared)
+    this.#noteList(
+      'Complete grants do not control these, which also give access and are not described',
+      removals.uncontrolled(after, results, by),
+    )
+    this.#noteList(
+      'These do not exist, so there is nothing to remove',
+      await unmatchedAbsences(entries.absent, before, new Set(pairs.values())),
+    )
 
     // A consequence does not tell which call has caused it, so then even those without a change of their own are repeated.
     const hasConsequences = this.consequences.length > 0 || this.changes.values().some((one) => one.is_consequence)
@@ -236,23 +250,26 @@ export class ApplyPlan {
   /** Adds the notes on what the difference does not show. */
   #noteLimits(uncompared: readonly string[]): void {
     const adopted = this.tasks.filter((task) => this.adopts(task)).map(({ section, name }) => section.title(name))
-    if (adopted.length > 0) this.notes.push(`The files adopt these, so pruning may remove them later: ${some(adopted)}`)
+    this.#noteList('The files adopt these, so pruning may remove them later', adopted)
+    for (const { name } of this.ownership.unreplaced)
+      this.notes.push(
+        `An earlier export was applied from this path as ${name}, and keeps its other resources. To replace it, apply with --owner ${name}`,
+      )
     const foreign = this.tasks.flatMap((task) => {
       const owner = task.entry?.adopts ? this.ownership.otherOwnerOf(task) : undefined
       return owner === undefined ? [] : `${task.section.title(task.name)} (${owner})`
     })
-    if (foreign.length > 0)
-      this.notes.push(`These have other owners, so only --take-over would adopt them: ${some(foreign)}`)
-    if (uncompared.length > 0)
-      this.notes.push(`This token cannot compare secrets, so a change of these is not shown: ${some(uncompared)}`)
+    this.#noteList('These have other owners, so only --take-over would adopt them', foreign)
+    this.#noteList('This token cannot compare secrets, so a change of these is not shown', uncompared)
     for (const { section, name } of this.tasks.filter(({ isUntried }) => isUntried))
       this.notes.push(`The ${section.title(name)} was not checked, because this token cannot have it fetched`)
   }
-}
 
-function some(names: readonly string[]): string {
-  const more = names.length - MOST_NAMED
-  return `${names.slice(0, MOST_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  #noteList(sentence: string, names: readonly string[]): void {
+    const more = names.length - MOST_NAMED
+    if (names.length > 0)
+      this.notes.push(`${sentence}: ${names.slice(0, MOST_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`)
+  }
 }
 
 /** Assumes that the tasks which were not tried would do what their entries say. */

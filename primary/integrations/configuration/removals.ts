@@ -77,7 +77,7 @@ export class Removals {
   }
 
   /** Reports what is left, after the rehearsal, of the things that were declared complete. `described`: the results of the entries. */
-  checkCompleteness(after: StoredState, described: ReadonlySet<StoredResource>): void {
+  checkCompleteness(after: StoredState, described: ReadonlyMap<StoredResource, FileEntry>): void {
     const { notes, problems } = this.#around
     for (const [section, resources] of after)
       for (const stored of section.declared.completion ? resources : []) {
@@ -93,6 +93,20 @@ export class Removals {
           problems.push(problemOf(entry, sentence))
         }
       }
+  }
+
+  /** Names what has the same effect as the things that were declared complete, and is not described. `by`: the user who applies. */
+  uncontrolled(after: StoredState, described: ReadonlyMap<StoredResource, FileEntry>, by: string): string[] {
+    const byName = new Map([...after].map(([section, all]) => [section.declared.name, all]))
+    const resources = (name: string) =>
+      (byName.get(name) ?? []).map((one) => ({ stored: one.values, entry: described.get(one)?.values }))
+    return [...after].flatMap(([section, all]) => {
+      const { name, completion } = section.declared
+      if (!completion || !this.#completing.has(name)) return []
+      const completed = [...described].filter(([, entry]) => entry.completes === section).map(([one]) => one.values)
+      const covering = all.filter((one) => this.completerOf(section, one)).map(({ values }) => values)
+      return completion.uncontrolled({ completed, covering, resources, by })
+    })
   }
 
   /** A restriction that has returned since the file first listed it as absent is an emergency measure. */

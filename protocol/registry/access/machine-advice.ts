@@ -10,6 +10,8 @@ export function renewalAdvice({ machine }: TokenRecord): string {
 }
 
 export function scopeAdvice(token: TokenRecord | undefined, action: Action, key: string): string {
+  if (action === 'admin' && token?.scopes.includes('configuration'))
+    return ' The scope configuration allows only exports and dry runs; this needs the scope admin.'
   const role = token?.machine?.role
   if (role === 'client' && action === 'write') return ` \`cairn connect --publish ${key}\` asks for that.`
   return role === 'login'

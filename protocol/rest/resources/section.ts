@@ -97,6 +97,20 @@ export interface SectionCompletion {
   field: string
   /** By section: fields that would defeat the declaration, and so return to their defaults even if the file has never named them. */
   alsoCompared: Readonly<Record<string, readonly string[]>>
+  /** Names what has the same effect but lies in other sections, as far as the files do not describe it. It becomes a note. */
+  uncontrolled: (view: CompletionView) => string[]
+}
+
+/** The state after a run whose files declare something complete. */
+export interface CompletionView {
+  /** The resources whose entries declare it, such as repositories. */
+  completed: readonly FieldValues[]
+  /** The resources that apply to those, such as their grants. */
+  covering: readonly FieldValues[]
+  /** All resources of a section, each with its entry in the files. */
+  resources: (section: string) => { stored: FieldValues; entry: FieldValues | undefined }[]
+  /** The user who applies. */
+  by: string
 }
 
 /** Stands in for secrets in a confined rehearsal. It is valid as a password, as a token and as an address. */

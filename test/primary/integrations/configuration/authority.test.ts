@@ -85,7 +85,22 @@ stages:
       '- grant to user gone on pay (as a consequence)',
     ])
     await isMissing('/users/gone')
-    assert.equal(await site.apply('gone.yaml', text, '--dry-run'), 'No changes, 1 unchanged\n')
+    assert.match(await site.apply('gone.yaml', text, '--dry-run'), /remove: user gone\nNo changes, 1 unchanged\n$/)
+  })
+
+  it('an absent entry that matches nothing names the resource that it resembles', async () => {
+    await post('/users', { username: 'mallory' })
+    await post('/grants', { user: 'mallory', repository: 'pay', path: 'docs', role: 'reader' })
+    const text = `users: [{username: malory, absent: true}]
+grants:
+  - {user: mallory, repository: pay, absent: true}
+  - {user: malory, repository: pay, path: docs, absent: true}
+  - {user: sally, repository: pay, path: docs, absent: true}`
+    const out = await site.apply('mistyped.yaml', text, '--dry-run')
+    assert.match(out, /user malory \(but the user mallory exists\)/)
+    assert.equal(out.match(/\(but the grant to user mallory on pay\/docs exists\)/g)?.length, 2, out)
+    assert.match(out, /grant to user sally on pay\/docs\nNo changes/)
+    await site.api('DELETE', '/api/v1/users/mallory')
   })
 
   it("an absent resource is a problem if it has contents, is another owner's, or takes along one of those", async () => {
@@ -168,9 +183,83 @@ grants:
       assert.deepEqual(await grantsOn('vault'), ['allow clerk'])
     })
 
+    it('names the members, administrators, roles and trust rules that give access and are not described', async () => {
+      await post('/roles', { name: 'viewer', actions: ['read'] })
+      await post('/projects', { key: 'safe' })
+      await post('/users', { username: 'joiner', groups: ['keyholders'] })
+      await post('/users', { username: 'boss', is_admin: true })
+      await site.api('PUT', '/api/v1/projects/safe/users/joiner', { role: 'reader' })
+      const rule = { issuer: 'https://ci.example', claims: { repository: 'a/b' }, account: 'joiner', scopes: ['read'] }
+      await site.api('PUT', '/api/v1/trust-rules/door', rule)
+      const safe = `owner: safe
+repositories: [{key: safe, format: generic, project: safe, complete_grants: true}]
+grants: [{group: keyholders, repository: safe, role: viewer}]`
+      assert.deepEqual(
+        /also give access and are not described: (.*)/
+          .exec(await site.apply('safe.yaml', safe))?.[1]
+          ?.split(', ')
+          .sort(),
+        [
+          'boss as an administrator',
+          'joiner in the group keyholders',
+          'the actions of the role viewer',
+          'the members of the project safe',
+          'the trust rule door as joiner',
+        ],
+      )
+      const described = `${safe}
+users: [{username: joiner, groups: [keyholders]}, {username: boss, admin: true}]
+roles: [{name: viewer, actions: [read]}]
+projects: [{key: safe, members: [{user: joiner, role: reader}]}]
+trust_rules: [{key: door, absent: true}]`
+      assert.doesNotMatch(await site.apply('safe.yaml', described), /also give access/)
+    })
+
     it('cannot be declared by another owner, not even for all repositories of a file', async () => {
       const errors = await site.refused('other.yaml', 'complete_grants: true\nrepositories: [{key: vault}]')
       assert.match(errors, /Only its owner can declare its grants complete/)
+    })
+  })
+
+  describe('files that began as exports', () => {
+    /** An export that is trimmed to these groups, and gives them a description. */
+    const exported = async (description: string, ...names: string[]) => {
+      const { owner, adopt } = await site.get('/configuration')
+      return JSON.stringify({ owner, adopt, groups: names.map((name) => ({ name, description })) })
+    }
+
+    it('a pipeline that exports to one path again and again can edit and prune', async () => {
+      await site.apply('again.yaml', await exported('first', 'r1', 'r2', 'r3'))
+      assert.match(await site.apply('again.yaml', await exported('second', 'r1', 'r2', 'r3')), /3 updated/)
+      assert.match(await site.apply('again.yaml', await exported('third', 'r1', 'r2'), '--prune'), /^- group r3$/m)
+    })
+
+    it('two teams that apply their trimmed exports from the same path do not prune each other', async () => {
+      await site.apply('work.yaml', await exported('', 'both', 'a1'))
+      const out = await site.apply('work.yaml', await exported('', 'both', 'b1'), '--prune')
+      assert.match(out, /earlier export was applied from this path.*1 created, 0 updated, 0 removed/s)
+    })
+
+    it('two teams that export at the same time do not prune each other, and a second checkout is the same file', async () => {
+      const [first, second] = [await exported('', 'c1', 'c2'), await exported('', 'd1')]
+      await site.apply('c.yaml', first)
+      assert.match(await site.refused('d.yaml', second, '--prune'), /c\.yaml was applied as export-\d+ too/)
+      assert.match(await site.apply('d.yaml', second, '--prune', '--owner', 'team-d'), /0 removed/)
+      assert.match(await site.apply('checkout/c.yaml', first.replace('""', '"new"'), '--prune'), /1 updated/)
+    })
+
+    it('two teams that pipe exports with the same owner do not prune each other', async () => {
+      const [first, second] = [await exported('', 'p1'), await exported('', 'q1')]
+      await site.pipe(first, '--prune')
+      assert.match((await site.pipe(second, '--prune')).err, /was applied as export-\d+ too/)
+    })
+
+    it('an export keeps its resources when another file of its folder begins to name the owner', async () => {
+      await site.write('named/export.yaml', await exported('', 'n1', 'n2', 'n3'))
+      await site.run('named')
+      await site.write('named/export.yaml', await exported('', 'n1', 'n2'))
+      await site.write('named/a.yaml', 'owner: team-n')
+      assert.match((await site.run('named', '--prune')).out, /^- group n3$/m)
     })
   })
 

@@ -198,6 +198,10 @@ describe('a configuration with every section', () => {
     assert.ok(receiver.received.length > 0 && mailLogins > 0)
   })
 
+  it('is not applied by a token that only reads, which is told the scope that it lacks', async () => {
+    assert.match((await asReader({}, 'far.yaml')).err, /only exports and dry runs; this needs the scope admin/)
+  })
+
   it('shows the schedule that the settings of backups bring along', async () => {
     const { out } = await site.pipe(`backup_settings: {place: "${site.dir}/backups"}`, '--dry-run')
     assert.match(out, /^\+ schedule backup \(as a consequence\)/m)
@@ -272,7 +276,7 @@ describe('a configuration with every section', () => {
     assert.doesNotMatch(out, /hush-hush|whsec_/)
     assert.match(await site.apply('export.yaml', out), /^No changes/m)
     await empty.apply('export.yaml', out)
-    assert.deepEqual(await empty.get('/configuration'), { ...parse(out), owner: 'registry-2' })
+    assert.deepEqual(await empty.get('/configuration'), { ...parse(out), owner: 'export-2' })
   })
 
   it('fits the JSON schema, unlike a mistyped field', async () => {
@@ -358,8 +362,8 @@ schedules: [{kind: retention, is_paused: false}]`,
   for (let run = 0; run < 2; run++) {
     const out = await own.apply('export.yaml', exported, '--take-over')
     assert.equal(out.match(/ keeps /g)?.length, 13, out)
-    assert.deepEqual(await own.get('/configuration'), { ...tightened, owner: 'registry-2' })
+    assert.deepEqual(await own.get('/configuration'), { ...tightened, owner: 'export-2' })
   }
   await own.apply('export.yaml', exported, '--lift')
-  assert.equal((await own.run('--export', '--owner', 'registry')).out, exported)
+  assert.equal((await own.run('--export', '--owner', 'export-1')).out, exported)
 })
