@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type Command, Option } from 'commander'
 import { configurationHead, configurationResult } from '../../protocol/rest/shapes/configuration.js'
+import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, type ClientOptions } from '../client.js'
 import { EXIT, usageError } from '../exit-code.js'
@@ -109,7 +110,7 @@ async function submit(paths: string[], flags: ApplyFlags, terminal: Terminal) {
  * would store the files with their secrets.
  */
 async function reportsProgress(registry: ClientOptions): Promise<boolean> {
-  const request = { accept: [403, 404, 405], signal: AbortSignal.timeout(APPLY_MS) }
+  const request = { accept: [403, 404, 405], signal: deadline(APPLY_MS) }
   const { status, body } = await new Client(registry).raw('GET', '/api/v1/configuration/runs', request)
   await body?.cancel()
   return status === 405
