@@ -28,7 +28,7 @@ import { type ApplySite, applySite } from './site.js'
 
 /** Operations that change something and belong in no file, by the reason for that. */
 const NO_CONFIGURATION = {
-  contents: `artifacts.* uploads.* builds.* releases.* snapshots.create sbom.* lock_files.* advisory_sources.import
+  contents: `artifacts.* uploads.* builds.* releases.* transfers.create snapshots.create sbom.* lock_files.* advisory_sources.import
     retention.restore`,
   'credentials that Cairn issues, and sessions': `auth.* sessions.end tokens.* service_tokens.* provider_tokens.*
     password_links.create users.end_sessions users.remove_second_factor users.remove_passkey webhooks.rotate
