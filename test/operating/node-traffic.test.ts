@@ -76,6 +76,28 @@ it('pages, REST and metrics agree on what a node served and saved, also before a
   assert.match((await session.get(`/admin/nodes/${id}`)).text, /Saved<\/dt><dd>unknown/)
 })
 
+it('a small file that a node has to get from an upstream is no hit of its cache', async (test) => {
+  const upstream = await scriptedUpstream((request, response) => response.end(`the file ${request.url}`))
+  const fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
+  test.after(() => fleet.close().then(() => upstream.close()))
+  const common = { format: 'generic', is_public: true }
+  await fleet.api('POST', '/api/v1/repositories', {
+    ...common,
+    key: 'far',
+    repo_type: 'remote',
+    upstream_url: upstream.url,
+  })
+  await fleet.api('POST', '/api/v1/repositories', { ...common, key: 'all', repo_type: 'virtual', members: ['far'] })
+  const sourceOf = async (path: string) => {
+    const reply = await fetch(`${fleet.nodeUrls[0]}/repository/${path}`)
+    await reply.arrayBuffer()
+    return reply.ok && reply.headers.get('x-cairn-source')
+  }
+  await until(async () => (await sourceOf('all/ready.bin')) !== false)
+  for (const path of ['far/a.bin', 'all/b.bin'])
+    assert.deepEqual([await sourceOf(path), await sourceOf(path)], ['upstream', 'cache'], path)
+})
+
 it('the record of a node’s traffic begins anew after damage, and forgets days that are 30 days old', async () => {
   let [now, toClients] = ['2026-03-01T10:00:00.000Z', 0]
   const history = new TrafficHistory({

@@ -94,6 +94,8 @@ export class RepositoryCall implements RouteCall {
   lacksUpstream = false
   /** Whether the handler has read advisories, which change without a new stamp. */
   #hasAudited = false
+  /** The log number of the newest change when the call began. */
+  readonly #firstNumber: number
 
   constructor(
     call: Pick<RouteCall, 'params' | 'request' | 'repository' | 'principal'> & { format: Format },
@@ -106,6 +108,7 @@ export class RepositoryCall implements RouteCall {
     this.principal = call.principal
     this.#format = call.format
     this.#parts = parts
+    this.#firstNumber = parts.metadata.head.number
   }
 
   /** Whether the handler has read something that the stamp in `made` does not cover. */
@@ -277,8 +280,11 @@ export class RepositoryCall implements RouteCall {
 
   get #sending(): FileReplyContext {
     const { request, repository } = this
-    const { isPublic, count } = this.#parts
-    return { format: this.#format, repository, request, isPublic, count }
+    const { isPublic, count, metadata } = this.#parts
+    // Records under a lease, and those that a new node borrows, have numbers beyond the head.
+    const hasJustArrived = ({ number = 0 }: FileRecord) =>
+      repository.record.type !== 'local' && number > this.#firstNumber && number <= metadata.head.number
+    return { format: this.#format, repository, request, isPublic, count, hasJustArrived }
   }
 
   async index(

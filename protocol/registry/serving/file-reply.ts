@@ -31,10 +31,12 @@ export interface FileReplyContext {
   /** Whether shared caches may keep the reply. */
   isPublic: boolean
   count: CountDownload | undefined
+  /** Whether the file was recorded while this request waited. It is in the cache by now, but it is no hit. */
+  hasJustArrived?: (file: FileRecord) => boolean
 }
 
 export async function fileReply(
-  { format, repository, request, isPublic, count }: FileReplyContext,
+  { format, repository, request, isPublic, count, hasJustArrived }: FileReplyContext,
   file: FileRecord,
   headers: Record<string, string> = {},
 ): Promise<Reply> {
@@ -55,7 +57,7 @@ export async function fileReply(
   about['x-checksum-sha256'] = file.digest
   if (file.hashes.sha1) about['x-checksum-sha1'] = file.hashes.sha1
   if (file.hashes.md5) about['x-checksum-md5'] = file.hashes.md5
-  about['x-cairn-source'] = bytes.source
+  about['x-cairn-source'] = bytes.source === 'cache' && hasJustArrived?.(file) ? 'upstream' : bytes.source
   if ((file.number ?? 0) >= PENDING) Object.assign(about, PENDING_HEADER)
   return { status: 200, headers: Object.assign(about, headers), body: bytes }
 }
