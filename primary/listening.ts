@@ -85,7 +85,7 @@ export async function listen(
   const answer = createApp({
     ...answering,
     health,
-    seesHosts: (request) => hasAuditorToken(request, answering),
+    isAuditor: (request) => hasAuditorToken(request, answering),
     handlers: [webInterfaces(answering), scim, answering.foreign],
     unknown: pagesOf(answering),
   })

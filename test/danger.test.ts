@@ -74,7 +74,9 @@ describe('a registry with malware and log4j in its images', () => {
   it('REST, the command, the metrics and the page have the same counts by severity', async () => {
     assert.deepEqual((await counted()).counts, COUNTS)
     assert.match(await admin.run('protection'), /^MALWARE +CRITICAL .* NOT EXAMINED\n3 +1 +3 +1 +1 +1 +2$/m)
-    const metrics = await (await fetch(`${staged.fleet.primaryUrl}/metrics`)).text()
+    const scrape = async (headers = {}) => (await fetch(`${staged.fleet.primaryUrl}/metrics`, { headers })).text()
+    assert.doesNotMatch(await scrape(), /cairn_versions_by_severity/, 'only auditors may know the counts')
+    const metrics = await scrape({ authorization: staged.fleet.admin })
     const samples = metrics.matchAll(/^cairn_versions_by_severity\{severity="(\w+)".* (\d+)$/gm)
     assert.deepEqual(Object.fromEntries([...samples].map(([, name, value]) => [name, Number(value)])), COUNTS)
     assert.match(
@@ -166,6 +168,7 @@ describe('a registry with malware and log4j in its images', () => {
       'log4j-core',
       'lgo4j',
       'log4j_croe',
+      'log4j\tcore',
       'log4j:2.14.1',
       'log4j-core-2.14.1.jar',
     ]) {

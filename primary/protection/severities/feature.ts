@@ -43,7 +43,7 @@ export const severitiesFeature = feature({
   open,
   endpoints: [severityEndpoints],
   observe: ({ severityCensus, storage }, metrics) =>
-    metrics.gauge(
+    metrics.auditorsGauge(
       'cairn_versions_by_severity',
       'Stored versions by the worst advisory about them or their contents, and those that were not examined.',
       async () => {

@@ -140,7 +140,8 @@ export async function reportUses(
   const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
   const near = await nearMisses(parts, question, visibility)
   const misses = uses.some(({ isCertain }) => isCertain) ? [] : near.gaps
-  const versions = question.typed?.versions === undefined ? '' : `@${question.typed.versions}`
+  // In `log4j core`, the second word is part of the name. As a version, it would lead to an all-clear.
+  const versions = /\d/.test(question.typed?.versions ?? '') ? `@${question.typed?.versions}` : ''
   return {
     ...outcomeJson(uses, [...(isCurrent ? [] : [BEHIND]), ...misses, ...gaps], hasMore, examinedFor(parts, principal)),
     advisories: question.advisories.map(({ id, summary, severity }) => ({ id, summary, severity })),

@@ -36,8 +36,8 @@ export interface AppOptions {
   /** Answers at addresses that nothing else knows, except those of APIs: with the manual, or with a page that tells browsers so. */
   unknown?: AppHandler
   metrics: Metrics
-  /** Whether the sender of a request may see which hosts the metrics are about. Default: no. */
-  seesHosts?: (request: HttpRequest) => Promise<boolean>
+  /** Whether the sender of a request is an auditor, who gets more metrics. Default: no. */
+  isAuditor?: (request: HttpRequest) => Promise<boolean>
   log: Logger
   clientOffer?: () => ClientRelease | undefined
   health: () => Record<string, unknown>
@@ -101,7 +101,7 @@ function fail(error: unknown, request: HttpRequest, log: Logger): Reply {
 
 /** Answers `/health`, `/ready`, `/metrics`, and the question for Artifactory's version. */
 export function ownPaths(
-  options: Pick<AppOptions, 'metrics' | 'seesHosts' | 'health' | 'ready' | 'impaired'>,
+  options: Pick<AppOptions, 'metrics' | 'isAuditor' | 'health' | 'ready' | 'impaired'>,
 ): AppHandler {
   const reply = (body: unknown, status = 200) => json(body, status, { 'cache-control': 'no-store' })
   return (request) => {
@@ -118,8 +118,8 @@ export function ownPaths(
               : reply({ status: 'not ready', detail: missing }, 503),
           )
       case '/metrics':
-        return Promise.resolve(options.seesHosts?.(request))
-          .then((seesHosts) => options.metrics.text(seesHosts))
+        return Promise.resolve(options.isAuditor?.(request))
+          .then((isAuditor) => options.metrics.text(isAuditor))
           .then((body) => ({ status: 200, headers: { 'content-type': options.metrics.contentType }, body }))
       // JFrog's clients ask before or after they send their build-info. They expect little of an old version, and this is the
       // oldest one to which `jf go-publish` sends anything.

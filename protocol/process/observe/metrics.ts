@@ -26,6 +26,7 @@ interface Family {
   help: string
   type: 'gauge' | 'counter'
   read: ReadMetric
+  isForAuditors?: boolean
   /** The reading that is under way, which concurrent scrapes share. */
   reading?: Promise<Reading> | undefined
 }
@@ -71,19 +72,25 @@ export class Metrics {
     this.#families.push({ name, help, type: 'gauge', read })
   }
 
+  /** Adds a gauge that only scrapes with an auditor's token get. */
+  auditorsGauge(name: string, help: string, read: ReadMetric): void {
+    this.#families.push({ name, help, type: 'gauge', read, isForAuditors: true })
+  }
+
   counter(name: string, help: string, read: ReadMetric): void {
     this.#families.push({ name, help, type: 'counter', read })
   }
 
   /** Only auditors may know the hosts that the registry talks to. For others, samples with the label `host` are added up. */
-  async text(showsHosts = false): Promise<string> {
+  async text(isAuditor = false): Promise<string> {
     const own = new PromRegistry()
     own.setDefaultLabels({ part: this.#part })
     for (const family of this.#families) {
-      const { name, help, type } = family
+      const { name, help, type, isForAuditors } = family
+      if (isForAuditors && !isAuditor) continue
       const get = async () => {
         const samples = await samplesOf(family)
-        return { name, help, type, values: showsHosts ? samples : withoutHosts(samples) }
+        return { name, help, type, values: isAuditor ? samples : withoutHosts(samples) }
       }
       own.registerMetric({ name, get } as never)
     }
