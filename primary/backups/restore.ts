@@ -21,6 +21,7 @@ import { migrate } from '../database/postgres/migrate.js'
 import { withPool } from '../database/postgres/pool.js'
 import { PostgresRows } from '../database/postgres/rows.js'
 import { inTransaction } from '../database/postgres/transaction.js'
+import { StoredOutages } from '../fleet/history/outages.js'
 import { openContent } from '../storage/content/open.js'
 import type { BackupContents } from './contents/backup-contents.js'
 import type { VaultManifest } from './contents/manifest.js'
@@ -175,6 +176,8 @@ async function replace(
       const missing = lost === 0 ? NOTHING_MISSING : await missingIn(restored, declared, blobs, damaged)
       if (missing.missing.length > 0) await askNodesFor(settings.data, changes, missing)
       failpoint('restore-missing-noted')
+      // The heartbeats since the backup are lost, and the nodes must not count as cut off for that time.
+      await new StoredOutages(restored).addAbsence({ fromMs: Date.parse(manifest.at), toMs: Date.parse(options.now()) })
       const others = (await vault.epochs()).filter((one) => one.epoch > manifest.epoch)
       const next =
         recovery && (await beginEpoch(restored, pool, { fleet, keys, files, recovery, now: options.now(), others }))

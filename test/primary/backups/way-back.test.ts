@@ -132,6 +132,19 @@ describe('a restore in place', () => {
     assert.equal(await paths(), 'ab')
   })
 
+  it('the time between a backup and its restore is an outage of the primary, so that no node counts as cut off', async () => {
+    const { rows } = await database.pool.query<{ began: Date; ended: Date }>(
+      "select began, ended from node_outage where node = '' and cause = 'primary_away'",
+    )
+    const vault = await Vault.open(join(dir, 'place'), [])
+    const times = await Promise.all((await vault.ids()).map(async (id) => (await vault.backup(id)).manifest.at))
+    const [backedUp, ...later] = times.sort()
+    assert.deepEqual(
+      rows.map(({ began, ended }) => [began.toISOString(), later.every((at) => at <= ended.toISOString())]),
+      [[backedUp, true]],
+    )
+  })
+
   it('regular backups after a restore do not remove the one that holds what the restore took back', async () => {
     await publish('d')
     const vault = await Vault.open(join(dir, 'place'), [])
