@@ -86,12 +86,16 @@ function bars({ slots, series }: TimeChart, top: number): Html[] {
 /** A path has no percentages, so the lines lie in a box that is stretched. A value between two gaps becomes a dot. */
 function lines({ slots, series }: TimeChart, top: number): Html {
   const paths = series.map((one, place) => {
-    const steps = one.values.slice(0, slots.length).map((value, slot) => {
+    const values = one.values.slice(0, slots.length)
+    const isGap = (slot: number) => (values[slot] ?? null) === null
+    const steps = values.map((value, slot) => {
       if (value === null) return ''
       const point = `${slot + 0.5} ${(100 * (1 - value / top)).toFixed(1)}`
-      return (one.values[slot - 1] ?? null) === null ? `M${point}h.01` : `L${point}`
+      return isGap(slot - 1) ? `M${point}h.01` : `L${point}`
     })
-    return html`<path class="line ${lookOf(one, place)}" d="${steps.join('')}"/>`
+    const dots = steps.filter((_, slot) => isGap(slot - 1) && isGap(slot + 1)).join('')
+    const look = lookOf(one, place)
+    return html`<path class="line ${look}" d="${steps.join('')}"/>${dots !== '' && html`<path class="line dots ${look}" d="${dots}"/>`}`
   })
   return html`<svg viewBox="0 0 ${slots.length} 100" preserveAspectRatio="none">${paths}</svg>`
 }

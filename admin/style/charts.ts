@@ -30,6 +30,7 @@ export const CHARTS = `
 .bars.texture-1 { mask-image: repeating-linear-gradient(45deg, #000 0 3px, #0007 3px 5px); }
 .bars.texture-2 { mask-image: repeating-linear-gradient(-45deg, #000 0 1.5px, #0008 1.5px 3px); }
 .plot .line { fill: none; stroke: var(--paint); stroke-width: 2.25; stroke-linecap: round; stroke-linejoin: round; vector-effect: non-scaling-stroke; }
+.plot .line.dots { stroke-width: 7; }
 .plot .line.texture-1 { stroke-dasharray: 6 5; }
 .plot .line.texture-2 { stroke-dasharray: .1 4; }
 

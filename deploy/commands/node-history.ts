@@ -1,4 +1,5 @@
 /** `cairn node sites` and `cairn node history`: the figures that the console draws, as tables. */
+import { OUTAGE_NAMES } from '../../protocol/rest/shapes/node-history.js'
 import { printable } from '../client.js'
 import type { ReplyOf } from '../routes.js'
 import { type Columns, size, tableOf } from '../terminal.js'
@@ -69,7 +70,10 @@ function historyWords(history: NodeHistory): string {
     uncounted > 0 && `Nodes that are too old to report figures: ${uncounted}`,
     slowness !== null && `Slow in this period. ${slowness}`,
     outages.length > 0 &&
-      tableOf({ SITE: 'site', NODE: 'name', OUTAGE: 'cause', FROM: 'began_at', UNTIL: 'ended_at' }, outages),
+      tableOf(
+        { SITE: 'site', NODE: 'name', OUTAGE: ({ cause }) => OUTAGE_NAMES[cause], FROM: 'began_at', UNTIL: 'ended_at' },
+        outages,
+      ),
     `Outages since ${outages_since}: ${outages.length}`,
   ]
   return parts.filter(Boolean).join('\n\n')

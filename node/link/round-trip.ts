@@ -1,11 +1,12 @@
-/** Measures the round trip to the primary, for the doctor. */
+/** Measures the round trip to the primary, for the doctor and the history. */
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { type PrimaryLink, TIME_PATH } from './link.js'
 
 /** The quickest request counts, because the others may have waited for a handshake or for a busy process. */
 const REQUESTS = 3
 const MEASURE_MS = 10_000
-const VALID_MS = 600_000
+/** A node is busiest at its start, so the first measurement is repeated soon. Each further one is valid four times as long. */
+const VALID_MS = { first: 10_000, most: 600_000 }
 
 export class RoundTrip {
   /** In milliseconds; undefined if the last measurement has failed. */
@@ -13,6 +14,7 @@ export class RoundTrip {
   readonly #link: Pick<PrimaryLink, 'request'>
   readonly #nowMs: () => number
   #dueMs = 0
+  #validMs = VALID_MS.first
 
   constructor(link: Pick<PrimaryLink, 'request'>, nowMs: () => number = () => performance.now()) {
     this.#link = link
@@ -25,7 +27,8 @@ export class RoundTrip {
 
   /** Never throws. */
   async measure(): Promise<void> {
-    this.#dueMs = this.#nowMs() + VALID_MS
+    this.#dueMs = this.#nowMs() + this.#validMs
+    this.#validMs = Math.min(4 * this.#validMs, VALID_MS.most)
     const signal = deadline(MEASURE_MS)
     const times: number[] = []
     try {

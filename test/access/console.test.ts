@@ -127,7 +127,7 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
   },
   '/admin/projects/{key}/retention': { shows: 'sees a project', does: { save: 'manages a project' } },
   '/admin/sites': { shows: 'auditor', does: {} },
-  '/admin/sites/{name}': { shows: 'auditor', does: {} },
+  '/admin/sites/{name*}': { shows: 'auditor', does: {} },
   '/admin/nodes': { shows: 'auditor', does: {} },
   '/admin/nodes/join': { shows: 'auditor', does: { create: 'administrator' } },
   '/admin/nodes/map': { shows: 'auditor', does: {} },

@@ -25,7 +25,7 @@ const atNode = async (health: object) => ({
   findings: await examine(nodeHealthChecks({ primary: 'reachable', peers: 0, ...health }, undefined)),
 })
 
-it('the round trip is that of the quickest request, and is measured again only after some minutes', async () => {
+it('the round trip is that of the quickest request, and is measured again soon after the start, and then seldom', async () => {
   let nowMs = 0
   const delays = [600, 200, 230]
   const request = async (): Promise<LinkReply> => {
@@ -36,9 +36,20 @@ it('the round trip is that of the quickest request, and is measured again only a
   await roundTrip.measureIfDue()
   await roundTrip.measureIfDue()
   assert.equal(roundTrip.ms, 200)
-  nowMs += 600_000
+  nowMs += 10_000
   await roundTrip.measureIfDue()
   assert.equal(roundTrip.ms, 50)
+  for (const pauseMs of [40_000, 160_000]) {
+    nowMs += pauseMs
+    await roundTrip.measureIfDue()
+  }
+  delays.push(7)
+  nowMs += 590_000
+  await roundTrip.measureIfDue()
+  assert.equal(roundTrip.ms, 50)
+  nowMs += 10_000
+  await roundTrip.measureIfDue()
+  assert.equal(roundTrip.ms, 7)
 })
 
 for (const [ms, state, text] of [

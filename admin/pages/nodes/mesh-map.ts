@@ -35,7 +35,7 @@ const PRIMARY = { x: 8, y: 8, width: 120, height: 40, trunk: 22 }
 const TITLE = 26
 /** How far an arc between sites reaches to the right, and the room for its label. */
 const ARC = { least: 30, most: 330, label: 130, line: 15 }
-const CHARACTERS = 18
+const CHARACTERS = 15
 
 /** Joins the state of the mesh with the figures of a period. `region`: only this one; '' stands for the sites without a region. */
 export function meshMap(mesh: Mesh, figures: z.output<typeof sitesShape>, region: string | undefined): MeshMap {

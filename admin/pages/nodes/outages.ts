@@ -1,4 +1,5 @@
 /** When nodes were out of contact, on a time line and in a table. */
+import { OUTAGE_NAMES } from '../../../protocol/rest/shapes/node-history.js'
 import { timeName } from '../../charts/time-axis.js'
 import { type SpanKind, timeLine } from '../../charts/time-line.js'
 import { type Content, type Html, html } from '../../html.js'
@@ -11,10 +12,10 @@ type Outage = NodeHistory['outages'][number]
 
 const NO_OUTAGE: SpanKind = { name: 'No outage', colour: 'pale' }
 const CAUSES: Record<Outage['cause'], SpanKind> = {
-  cut_off: { name: 'Cut off', colour: 'orange' },
-  stopped: { name: 'Stopped', colour: 'purple' },
-  silent: { name: 'Not heard from', colour: 'red' },
-  primary_away: { name: 'Primary away', colour: 'blue' },
+  cut_off: { name: OUTAGE_NAMES.cut_off, colour: 'orange' },
+  stopped: { name: OUTAGE_NAMES.stopped, colour: 'purple' },
+  silent: { name: OUTAGE_NAMES.silent, colour: 'red' },
+  primary_away: { name: OUTAGE_NAMES.primary_away, colour: 'blue' },
 }
 const PRIMARY = 'The primary'
 const MOST_LANES = 20

@@ -57,7 +57,7 @@ const overview: AdminPage = {
 }
 
 const one: AdminPage = {
-  path: '/admin/sites/{name}',
+  path: '/admin/sites/{name*}',
   show: async (context) => {
     const { rest, params, nowMs } = context
     const site = params.name ?? ''

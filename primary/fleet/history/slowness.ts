@@ -29,11 +29,13 @@ function causeWords(cause: string, figures: NodeFigures, hasFullCache: boolean):
   const remedy = hasFullCache
     ? 'The cache is full, so a larger one should help.'
     : 'A sync policy can fetch them ahead.'
+  // The nodes of a site fetch each file once, so those that get it from a neighbour wait for the line too.
+  const isPassedOn = figures.line_from.primary + figures.line_from.upstreams >= figures.from_peers_bytes / 2
   switch (cause) {
     case 'primary':
       return `files from the primary${distance}. ${speed(cause)}, and ${hits}. ${remedy}`
     case 'peer':
-      return `files from other nodes. ${speed(cause)}, and ${hits}. ${remedy}`
+      return `files ${isPassedOn ? `that other nodes passed on from the primary${distance}` : 'from other nodes'}. ${speed(cause)}, and ${hits}. ${remedy}`
     case 'upstream':
       return `files that the primary had to fetch from an upstream. ${speed(cause)}, and ${hits}.`
     case 'cache':

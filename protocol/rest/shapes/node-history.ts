@@ -34,6 +34,13 @@ export const nodeFiguresShape = z
   .meta({ id: 'NodeFigures' })
 
 export const OUTAGE_CAUSES = ['cut_off', 'stopped', 'primary_away', 'silent'] as const
+/** What pages, commands and the manual call them. */
+export const OUTAGE_NAMES: Record<(typeof OUTAGE_CAUSES)[number], string> = {
+  cut_off: 'Cut off',
+  stopped: 'Stopped',
+  primary_away: 'Primary away',
+  silent: 'Not heard from',
+}
 
 export const outageShape = z
   .object({

@@ -81,7 +81,7 @@ describe('the history of a fleet', () => {
     )
     assert.match(
       (await cairn(['node', 'history', 'lisbon-1'], scene)).out,
-      new RegExp(`total +${total?.requests} [^]*lisbon-1 +cut_off`),
+      new RegExp(`total +${total?.requests} [^]*lisbon-1 +Cut off`),
     )
     assert.match(
       await page('/admin/sites'),
@@ -126,6 +126,14 @@ describe('the history of a fleet', () => {
     await fleet.api('DELETE', `/api/v1/edge-nodes/${one.id}`)
     const porto = (await sites()).sites.find(({ site }) => site === 'Porto')
     assert.deepEqual([porto?.nodes, porto?.figures?.line_bytes, porto?.figures?.saved_bytes], [1, 100, 100])
+  })
+
+  it('a site with a slash in its name has a page', async () => {
+    await (await joined('gaia-1', { site: 'EU/Porto & Gaia' })).beat()
+    assert.match(
+      await page(`/admin/sites/${encodeURIComponent('EU/Porto & Gaia')}`),
+      /Site EU\/Porto &#38; Gaia .* gaia-1/,
+    )
   })
 
   it('an unknown site or node is refused, and the figures of an older node are unknown instead of zero', async () => {
@@ -245,6 +253,12 @@ it('a site is slow for what took most of the waiting, but not for large files th
     /^75 % .* lists .* 200 ms away/,
   )
   assert.match(why({ cache_ms: 300_000, cache_bytes: 3e6 }) ?? '', /own cache\. They came at 10000 bytes\/s/)
+  const neighbours = { peer_ms: 300_000, from_peers: 4e6, round_trips: 1, round_trip_ms: 200 }
+  assert.match(
+    why({ ...neighbours, from_primary: 4e6 }) ?? '',
+    /other nodes passed on from the primary, which is 200 ms away/,
+  )
+  assert.match(why({ ...neighbours, from_afar: 4e6 }) ?? '', /other nodes\. They came/)
   assert.match(why({ upstream_ms: 300_000 }) ?? '', /from an upstream/)
   assert.equal(why({ cache_ms: 300_000, cache_bytes: 30e9 }), null)
   assert.equal(why({ primary_ms: 300_000, requests: 5 }), null)
