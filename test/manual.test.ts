@@ -96,8 +96,9 @@ describe('the manual', () => {
 
   it('mentions only options that some command has', () => {
     const known = new Set(everyCommand(cairn).flatMap(({ options }) => options.map(({ long }) => long)))
+    // These pages describe the options of other programs.
     const wrong = pages
-      .filter(({ path }) => !path.startsWith('bench/'))
+      .filter(({ path }) => !path.startsWith('bench/') && !path.endsWith('/jf-releases.md'))
       .flatMap(({ path, code }) =>
         code
           .map((text) => /^--[a-z][a-z0-9-]*/.exec(text)?.[0])

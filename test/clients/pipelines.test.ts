@@ -163,7 +163,7 @@ describe('pipelines for Artifactory and Nexus', () => {
     it("shows Cairn's own way for what is not offered", async () => {
       const refused = (...args: string[]) => fails(JF, line(args), options)
       assert.match(await refused('docker-promote', 'app', 'generic-local', 'all'), /cairn release promote/)
-      assert.match(await refused('download', 'all/', '--build=app/7', '--include-deps'), /cairn build show/)
+      assert.match(await refused('download', 'all/', '--build=app/7', '--include-deps=true'), /cairn build show/)
       assert.match(await refused('search', 'all/', '--archive-entries=x'), /api\/v1\/search\/artifacts/)
       assert.match(
         await refused('upload', 'in/large.bin', 'all/x.zip', '--explode'),
@@ -197,7 +197,9 @@ assert sorted(one.name for one in root.glob('**/*.txt')) == ['copy.txt', 'd e.tx
 assert [one['name'] for one in root.aql('items.find', {'repo': 'all', '@qa': 'a,b'})] == ['d e.txt']
 copy.unlink()
 assert [one.name for one in root] == ['sub']
-try: file.copy(copy)
+file.copy(copy)
+assert copy.read_bytes() == b'ddd' and copy.properties == {'qa': ['a,b']}
+try: file.copy(ArtifactoryPath(sys.argv[1] + '/artifactory/all/py/other.txt', apikey=os.environ['CAIRN_TOKEN']))
 except ArtifactoryException as error: print(error)`
     assert.match(await succeeds(DOHQ, ['-c', script, url], options), /^all is a virtual repository/)
   })
