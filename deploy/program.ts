@@ -186,7 +186,7 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
         help = shown
         return ''
       })
-      .parseAsync(withHelpAsOption(args), { from: 'user' })
+      .parseAsync(withHelpAsOption(args, cairn), { from: 'user' })
   } catch (error) {
     code = exitCodeOf(error)
     // Commander throws for --help and --version, too.
@@ -199,9 +199,13 @@ export async function runProgram(args: readonly string[], terminal: Terminal): P
 }
 
 /** Commander's own command `help` knows only the first word of a command such as `backup create`. */
-function withHelpAsOption(args: readonly string[]): string[] {
+function withHelpAsOption(args: readonly string[], cairn: Command): string[] {
   const words = args.slice(1).filter((word) => word !== '--all')
   if (args[0] !== 'help') return [...args]
+  const [first = 'help'] = words
+  const names = ['help', ...cairn.commands.flatMap((command) => [command.name(), ...command.aliases()])]
+  // By itself, an unknown word gets an error with a suggestion.
+  if (!first.startsWith('-') && !names.includes(first)) return [first]
   return words.length > 1 ? [...words, '--help'] : ['help', ...words]
 }
 

@@ -76,6 +76,24 @@ it('the refusal of an excepted path, and its explanation, say that it is an exce
     assert.match(await (await get(0, path)).text(), /This path is an exception of a grant/, path)
 })
 
+it('an explanation does not tell that an excepted package or version exists', async () => {
+  await fleet.api('POST', '/api/v1/repositories', { key: 'jars', format: 'maven' })
+  for (const path of ['open/1/open-1.jar', 'open/2/open-2.jar', 'secret/1/secret-1.jar']) {
+    const request = { method: 'PUT', headers: { authorization: fleet.admin }, body: path }
+    assert.ok((await fetch(`${fleet.primaryUrl}/repository/jars/acme/${path}`, request)).ok)
+  }
+  const except = ['acme/secret/', 'acme/open/2/']
+  await fleet.api('POST', '/api/v1/grants', { user: 'dev', repository: 'jars', except, role: 'reader' })
+  const explained = async (query: string) => (await get(0, `/api/v1/repositories/jars/explain?package=${query}`)).text()
+  assert.match(await explained('acme:secret'), /"found":false.*This path is an exception of a grant/)
+  assert.match(await explained('acme:open&version=1'), /"allowed":true.*"versions":1/)
+  assert.equal(
+    await explained('acme:open&version=2'),
+    (await explained('acme:open&version=3')).replace(/(?<=[@ "])3/g, '2'),
+  )
+  await fleet.api('DELETE', '/api/v1/repositories/jars')
+})
+
 it('an exception that leaves out everything or nothing is refused, also when the path changes', async () => {
   const draft = { user: 'dev', repository: 'later', role: 'reader', path: 'docs' }
   for (const [except, message] of [

@@ -17,6 +17,12 @@ async function help(line: string): Promise<string> {
 }
 
 describe('the help', () => {
+  it('the help for an unknown command says so, and suggests one', async () => {
+    const { code, err } = await cairn(['help', 'serach'], { folder: tmpdir() })
+    assert.equal(code, 2)
+    assert.match(err, /unknown command 'serach'\s+\(Did you mean search\?\)/)
+  })
+
   it('`cairn help` fits a screen with its prompt, and names every command', async () => {
     const text = await help('help')
     const lines = text.trimEnd().split('\n')

@@ -97,7 +97,8 @@ function withdrawals(removed: readonly GrantRecord[]): string[] {
   const anonymous = rights.filter(({ subject }) => subject.kind === 'user' && subject.name === 'anonymous')
   const closed = [...new Set(anonymous.map(({ repository }) => repository))].sort()
   return [
-    rights.length > 0 && `Grants that the source has withdrawn, and that were removed here: ${rights.length}`,
+    rights.length > 0 &&
+      `Grants that the source has withdrawn or changed, and that were removed or replaced here: ${rights.length}`,
     closed.length > 0 && `Anonymous clients have lost rights in ${closed.join(', ')}`,
   ].filter((note) => typeof note === 'string')
 }

@@ -16,14 +16,14 @@ import { Memo } from '../../runtime/memo.js'
 import { sha256 } from '../../runtime/sha256.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { isSnapshot } from '../../stores/snapshots/snapshot.js'
-import { deniedVersions, folderOfPackage } from '../access/denied-files.js'
+import { deniedVersions } from '../access/denied-files.js'
 import type { Gate } from '../access/gate.js'
 import { ALL_PATHS, type PathRights, withDenies } from '../access/path-rights.js'
 import { inOrder, type PathSet } from '../access/path-set.js'
 import { staleDataError } from '../access/refusal.js'
 import type { KnownAdvisories } from '../advisories/known.js'
 import { OutdatedRepository } from '../kinds/outdated.js'
-import { type PackageLayout, RestrictedRepository } from '../kinds/screened/restricted.js'
+import { type PackageLayout, packageLayout, RestrictedRepository } from '../kinds/screened/restricted.js'
 import { type ScreenParts, screen } from '../kinds/screened/screen.js'
 import { closedAmong } from '../kinds/virtual/closed-upstreams.js'
 import { ListedFiles } from '../kinds/virtual/listed-files.js'
@@ -323,13 +323,7 @@ export class RepositoryViews {
   }
 
   #layoutOf(record: RepositoryRecord): PackageLayout {
-    const grammar = this.#options.grammar(record)
-    const parts = this.#options.parts?.(record)
-    const folderOf = (recorded: string) => {
-      const name = parts?.packageOf(recorded) ?? recorded
-      return folderOfPackage(grammar, grammar?.name?.(name) ?? name)
-    }
-    return { folderOf, mentioned: grammar?.mentioned }
+    return packageLayout(this.#options.grammar(record), this.#options.parts?.(record))
   }
 
   /**

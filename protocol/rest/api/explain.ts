@@ -14,6 +14,7 @@ import type { Repository, RepositoryMember, SingleRepository } from '../../forma
 import { splitTag } from '../../format/tagged.js'
 import { folderOfPackage } from '../../registry/access/denied-files.js'
 import type { Gate } from '../../registry/access/gate.js'
+import { ALL_PATHS, withDenies } from '../../registry/access/path-rights.js'
 import { newestOf } from '../../registry/catalogue/newest.js'
 import type { ShownVersion } from '../../registry/catalogue/reader.js'
 import {
@@ -23,6 +24,7 @@ import {
   type RefusedParts,
   reservedName,
 } from '../../registry/catalogue/refused.js'
+import { packageLayout, RestrictedRepository } from '../../registry/kinds/screened/restricted.js'
 import { usableVersions } from '../../registry/kinds/usable.js'
 import { guardingNames, isKnownUpstream } from '../../registry/kinds/virtual/enclosing.js'
 import { unknownLicence } from '../../registry/rules/block.js'
@@ -77,9 +79,15 @@ export async function explain(
   const name = grammar?.name?.(typed) ?? typed
   const asked = { name, version: query.version ?? tag, released: grammar?.release?.(name)?.package, through: record }
   const path = grammar?.path ? grammar.path(asked.name) : asked.name
-  const { allowed, reason } = gate.decide(principal, 'read', record, path)
+  const { allowed, reason } = gate.decide(
+    principal,
+    'read',
+    record,
+    path && grammar?.path ? folderOfPackage(grammar, name) : path,
+  )
   const opened = allowed ? over.open(record, principal) : undefined
-  const members = opened ? await each(over, opened, principal, asked) : []
+  const restricted = opened && restrictedMembers(over, opened, principal, format)
+  const members = restricted ? await each(over, restricted, principal, asked) : []
   const serving = members.find((member) => member.allowed)
   // A lack of rights in a member says nothing about the package.
   const refusing = serving ? undefined : members.find(({ rule }) => rule !== null && rule !== 'access')
@@ -91,7 +99,7 @@ export async function explain(
           over,
           asRead(
             source,
-            opened?.virtual?.members.find(({ key }) => key === source.record.key),
+            restricted?.find(({ key }) => key === source.record.key),
             name,
           ),
           asked.name,
@@ -111,19 +119,36 @@ export async function explain(
   }
 }
 
+/** The members as the principal sees them. A repository that is not virtual is its own member, and hides its denied files as one does. */
+function restrictedMembers(
+  over: ExplainContext,
+  { record, virtual }: Repository,
+  principal: Principal,
+  format: Format | undefined,
+): readonly SingleRepository[] {
+  if (virtual) return virtual.members
+  const denied = over.gate.deniedPaths(principal, 'read', record)
+  if (denied.length === 0) return []
+  const layout = packageLayout(format?.grammar, format?.parts)
+  return over
+    .members(record)
+    .map(({ repository }) => new RestrictedRepository(repository, withDenies(ALL_PATHS, denied), layout))
+}
+
 /**
  * Follows the order of virtual/member-choice.ts: local members that have the name, or else the first remote member that has it. For a merged name,
  * all members.
  */
 async function each(
   over: ExplainContext,
-  { record, virtual }: Repository,
+  restricted: readonly SingleRepository[],
   principal: Principal,
   asked: AskedVersion,
 ): Promise<MemberExplanation[]> {
+  const record = asked.through
   const explained = new Map<RepositoryMember, MemberExplanation>()
   const all = over.members(record)
-  const opened = new Map(virtual?.members.map((one) => [one.record.scope, one]))
+  const opened = new Map(restricted.map((one) => [one.record.scope, one]))
   const reads = ({ record: member }: RepositoryMember, name = asked.name) => {
     if (member === record) return true
     const { restriction } = opened.get(member.scope) ?? {}

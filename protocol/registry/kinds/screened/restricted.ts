@@ -12,6 +12,8 @@ import {
   type VersionRecord,
 } from '../../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../../contract/records/repositories.js'
+import type { Format } from '../../../format/format.js'
+import type { Grammar } from '../../../format/grammar.js'
 import type { RemoteUpstream } from '../../../format/remote-upstream.js'
 import type { MemberRestriction, SingleRepository } from '../../../format/repository.js'
 import type { Screen } from '../../../format/screen.js'
@@ -20,6 +22,7 @@ import type { Bytes } from '../../../runtime/bytes.js'
 import { prefixesToSearch } from '../../../runtime/prefixes.js'
 import type { Arrival } from '../../../stores/arrival.js'
 import type { PageRequest } from '../../../stores/metadata/metadata.js'
+import { folderOfPackage } from '../../access/denied-files.js'
 import { allowsFolder, type PathRights } from '../../access/path-rights.js'
 import { anyHasPath } from '../../access/path-set.js'
 import { keepFormerMembers } from '../former-members.js'
@@ -31,6 +34,14 @@ export interface PackageLayout {
   folderOf: (name: string) => string
   /** The same as in `Grammar`. */
   mentioned: ((path: string) => readonly string[]) | undefined
+}
+
+export function packageLayout(grammar: Grammar | undefined, parts: Format['parts']): PackageLayout {
+  const folderOf = (recorded: string) => {
+    const name = parts?.packageOf(recorded) ?? recorded
+    return folderOfPackage(grammar, grammar?.name?.(name) ?? name)
+  }
+  return { folderOf, mentioned: grammar?.mentioned }
 }
 
 export class RestrictedRepository implements SingleRepository, MemberRestriction {
