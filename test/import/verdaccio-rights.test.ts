@@ -1,6 +1,6 @@
 /** A real Verdaccio and the grants that are made from its rules are asked who may read, publish and remove each of many names. */
 import assert from 'node:assert/strict'
-import { mkdtemp, realpath, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, realpath, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -57,6 +57,14 @@ const CASES = [
   '*': { access: $all, publish: bob }
   '**': { access: $authenticated, publish: carl }`,
   },
+  {
+    title: 'rules whose capitals differ from those of the packages',
+    grants: 6,
+    rules: `
+  '@Payroll/*': { access: ann, publish: ann }
+  'zed': { access: bob, publish: bob }
+  '**': { access: $all, publish: $authenticated }`,
+  },
 ]
 
 describe("the grants that are made from Verdaccio's rules", { skip }, () => {
@@ -80,6 +88,7 @@ describe("the grants that are made from Verdaccio's rules", { skip }, () => {
       for (const name of USERS)
         assert.equal(await send(undefined, 'PUT', `-/user/org.couchdb.user:${name}`, { name, password: PASSWORD }), 201)
 
+      await mkdir(join(path, 'storage', 'data', 'Zed'), { recursive: true })
       const world = await peopleWorld(database.pool)
       const source = await verdaccioFolder({ path, signal: t.signal } as SourceFolder)
       const summary = await world.apply((await source?.people?.()) ?? assert.fail())

@@ -25,6 +25,7 @@ export async function verdaccioFolder({ path, signal }: SourceFolder): Promise<S
       verdaccioPeople(
         configuration,
         repositoriesOf(configuration, []),
+        await storage.names(),
         htpasswd ? `${await tree.whole(htpasswd, DOCUMENT_BYTES)}` : '',
       ),
   }

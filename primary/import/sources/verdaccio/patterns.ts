@@ -16,6 +16,17 @@ export function pathAround(pattern: string): RightPath {
   return pathOf(pattern) ?? { path: /^[\w@/.-]*/.exec(pattern.replace(/^!.*|.\(.*/, ''))?.[0] ?? '' }
 }
 
+/** The pattern in lowercase, and in the capitals of those names that it matches regardless of case; without the pattern itself. */
+export function otherSpellings(pattern: string, names: readonly string[]): string[] {
+  const { path, exact } = pathAround(pattern)
+  const lowercase = path.toLowerCase()
+  const beginnings = names
+    .map((name) => (exact ? name : name.slice(0, path.length)))
+    .filter((beginning) => beginning.toLowerCase() === lowercase)
+  const others = [...new Set([lowercase, ...beginnings.sort()])].filter((beginning) => beginning !== path)
+  return others.map((beginning) => beginning + pattern.slice(path.length))
+}
+
 export function globOf(pattern: string): string {
   return pattern.replace(/\*+/g, '*')
 }

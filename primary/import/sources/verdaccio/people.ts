@@ -3,7 +3,7 @@ import type { RightHolder, SourcePeople, SourceUser } from '../../people/people.
 import type { SourceRepository } from '../../source.js'
 import { sentences } from '../product/api.js'
 import type { VerdaccioConfiguration } from './configuration.js'
-import { rightsOfRules } from './rights.js'
+import { rightsOfRules, withOtherSpellings } from './rights.js'
 
 const EVERYBODY = ['$all', '@all', '$anonymous', '@anonymous']
 const LOGGED_IN = ['$authenticated', '@authenticated', 'all']
@@ -11,6 +11,7 @@ const LOGGED_IN = ['$authenticated', '@authenticated', 'all']
 export function verdaccioPeople(
   { rules, plugins, missing }: VerdaccioConfiguration,
   repositories: readonly SourceRepository[],
+  names: readonly string[],
   htpasswd: string,
 ): SourcePeople {
   const users = htpasswd.split(/\r?\n/).flatMap((line): SourceUser[] => {
@@ -38,7 +39,7 @@ export function verdaccioPeople(
         `People who log in through ${plugins.join(', ')} need an identity provider here. Only rights of their groups are prepared.`,
     ),
   )
-  const rights = rightsOfRules(rules, repositories, holderOf, losses)
+  const rights = rightsOfRules(withOtherSpellings(rules, names), repositories, holderOf, losses)
   const groups = [...named]
     .filter((word) => holderOf(word).kind === 'group')
     .map((name) => ({ name, isExternal: true }))

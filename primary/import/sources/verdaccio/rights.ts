@@ -7,7 +7,7 @@ import { includesPath, overlaps } from '../../../../protocol/registry/access/gra
 import type { RightHolder, RightPath, SourceRight } from '../../people/people.js'
 import type { SourceRepository } from '../../source.js'
 import type { PackageRule } from './configuration.js'
-import { pathAround, pathOf } from './patterns.js'
+import { otherSpellings, pathAround, pathOf } from './patterns.js'
 
 /** A rule lets one holder do one thing. */
 interface RulePermit {
@@ -21,6 +21,8 @@ interface RulePermit {
 
 type NarrowedPermit = RulePermit & { except: RightPath[] }
 
+type SpelledRule = PackageRule & { isOtherSpelling?: true }
+
 const LISTS: [Action, (rule: PackageRule) => string[]][] = [
   ['read', ({ access }) => access],
   ['write', ({ publish }) => publish],
@@ -30,8 +32,16 @@ const LISTS: [Action, (rule: PackageRule) => string[]][] = [
 const UNSCOPED = '*'
 const SCOPED: RightPath = { path: '@' }
 
+/** Verdaccio matches names regardless of case, and grants do not. So each rule is repeated for the other spellings among `names`. */
+export function withOtherSpellings(rules: readonly PackageRule[], names: readonly string[]): SpelledRule[] {
+  return rules.flatMap((rule) => [
+    rule,
+    ...otherSpellings(rule.pattern, names).map((pattern): SpelledRule => ({ ...rule, pattern, isOtherSpelling: true })),
+  ])
+}
+
 export function rightsOfRules(
-  rules: readonly PackageRule[],
+  rules: readonly SpelledRule[],
   repositories: readonly SourceRepository[],
   holderOf: (word: string) => RightHolder,
   losses: Set<string>,
@@ -50,12 +60,14 @@ export function rightsOfRules(
 }
 
 function permitsOf(
-  rules: readonly PackageRule[],
+  rules: readonly SpelledRule[],
   holderOf: (word: string) => RightHolder,
   losses: Set<string>,
 ): RulePermit[] {
   const permits: RulePermit[] = []
-  for (const [action, listOf] of LISTS)
+  for (const [action, written] of LISTS) {
+    const lists = new Map(rules.map((rule) => [rule, wordsOf(rule, rules, written, holderOf, losses)]))
+    const listOf = (rule: SpelledRule) => lists.get(rule) ?? []
     for (const [place, rule] of rules.entries())
       for (const word of listOf(rule)) {
         const holder = holderOf(word)
@@ -77,7 +89,28 @@ function permitsOf(
           )
         permits.push({ holder, action, rule, path, closed })
       }
+  }
   return permits
+}
+
+/** Older versions of Verdaccio leave another spelling to the later rules, so it gets only the rights that those give as well. */
+function wordsOf(
+  rule: SpelledRule,
+  rules: readonly SpelledRule[],
+  listOf: (rule: PackageRule) => string[],
+  holderOf: (word: string) => RightHolder,
+  losses: Set<string>,
+): string[] {
+  if (!rule.isOtherSpelling) return listOf(rule)
+  const path = pathAround(rule.pattern)
+  const later = rules.slice(rules.indexOf(rule) + 1).filter(({ pattern }) => overlaps(pathAround(pattern), path))
+  const isGiven = (word: string) =>
+    later.length > 0 && later.every((one) => listOf(one).some((other) => includes(holderOf(other), holderOf(word))))
+  for (const word of listOf(rule).filter((one) => !isGiven(one)))
+    losses.add(
+      `No rule is spelled ${rule.pattern}, and only newer versions of Verdaccio ignore case, so some rights of ${word} there are left out.`,
+    )
+  return listOf(rule).filter(isGiven)
 }
 
 /** The rights to the members of a virtual repository guard their packages, and decide who may publish. */

@@ -45,24 +45,34 @@ export class VerdaccioStorage {
     return mixed.sort()
   }
 
+  /** The names of all packages that it may have, without reading any. */
+  async names(): Promise<string[]> {
+    const names: string[] = []
+    for (const root of new Set(this.#roots())) for await (const name of this.#foldersIn(root)) names.push(name)
+    return names
+  }
+
   async *items(): AsyncIterable<SourceItem> {
     for await (const { items } of this.#packages()) yield* items
   }
 
   async *#packages(): AsyncIterable<StoredPackage> {
-    const { database, storage, rules } = this.#configuration
+    const { database } = this.#configuration
     const { list } = (await this.#read(database, z.object({ list: z.array(z.string()) }))) ?? {}
     if (!list) throw new RegistryError('invalid', `${database} has no list of packages`)
-    // A rule may keep its packages in a folder of their own.
-    const roots = [storage, ...rules.flatMap((rule) => (rule.storage ? `${storage}${rule.storage}/` : []))]
+    const roots = this.#roots()
     const listed = new Set(list)
-    const all = new Set(list)
-    for (const root of new Set(roots)) for await (const name of this.#foldersIn(root)) all.add(name)
-    for (const name of all) {
+    for (const name of new Set([...list, ...(await this.names())])) {
       const found = await this.#package(name, await this.#folderOf(name, roots), listed.has(name))
       if (listed.has(name) || found.items.some(({ refusal }) => refusal === undefined)) yield found
       else if (found.items.length > 0) yield { ...found, isMixed: false }
     }
+  }
+
+  /** A rule may keep its packages in a folder of their own. */
+  #roots(): string[] {
+    const { storage, rules } = this.#configuration
+    return [storage, ...rules.flatMap((rule) => (rule.storage ? `${storage}${rule.storage}/` : []))]
   }
 
   /** The names of the possible packages. Entries that cannot be read are among them, so that the report names them. */
