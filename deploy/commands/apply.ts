@@ -7,6 +7,7 @@ import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { Client, type ClientOptions } from '../client.js'
 import { EXIT, usageError } from '../exit-code.js'
+import { restPath } from '../rest-path.js'
 import { type ClientFlags, connect, counted, print, registryFor, type Terminal } from '../terminal.js'
 import { type FollowedRun, followRun, showProgress } from './apply-progress.js'
 import { type ApplyReport, reportMarkdown, reportText, textOf } from './apply-report.js'
@@ -111,7 +112,7 @@ async function submit(paths: string[], flags: ApplyFlags, terminal: Terminal) {
  */
 async function reportsProgress(registry: ClientOptions): Promise<boolean> {
   const request = { accept: [403, 404, 405], signal: deadline(APPLY_MS) }
-  const { status, body } = await new Client(registry).raw('GET', '/api/v1/configuration/runs', request)
+  const { status, body } = await new Client(registry).raw('GET', restPath('POST /configuration/runs', {}), request)
   await body?.cancel()
   return status === 405
 }
