@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { it } from 'node:test'
+import { NodeBlobs } from '../../node/cache/blobs.js'
+import { LevelDatabase } from '../../node/disk/level-database.js'
 import { TrafficHistory } from '../../node/traffic/traffic-history.js'
 import { nodeHistoryShape } from '../../protocol/rest/shapes/node-history.js'
 import { nodeList } from '../../protocol/rest/shapes/nodes.js'
@@ -96,6 +98,26 @@ it('a small file that a node has to get from an upstream is no hit of its cache'
   await until(async () => (await sourceOf('all/ready.bin')) !== false)
   for (const path of ['far/a.bin', 'all/b.bin'])
     assert.deepEqual([await sourceOf(path), await sourceOf(path)], ['upstream', 'cache'], path)
+
+  // A record can be read as soon as it is written, which is a moment before the node's position in the log moves.
+  const [written, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const [{ batch }, { take }] = [LevelDatabase.prototype, NodeBlobs.prototype]
+  test.mock.method(
+    LevelDatabase.prototype,
+    'batch',
+    async function (this: LevelDatabase, ...given: Parameters<typeof batch>) {
+      await batch.apply(this, given)
+      if (!given[0].some(({ key }) => key.includes('c.bin'))) return
+      written.resolve()
+      await answered.promise
+    },
+  )
+  test.mock.method(NodeBlobs.prototype, 'take', async function (this: NodeBlobs, ...given: Parameters<typeof take>) {
+    const digest = await take.apply(this, given)
+    await written.promise
+    return digest
+  })
+  assert.equal(await sourceOf('all/c.bin').finally(answered.resolve), 'upstream')
 })
 
 it('the record of a node’s traffic begins anew after damage, and forgets days that are 30 days old', async () => {

@@ -20,6 +20,7 @@ import { empty, type Reply } from '../../http/reply.js'
 import { type HttpRequest, siteUrl } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Arrival } from '../../stores/arrival.js'
+import { PENDING } from '../../stores/metadata/lease.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
 import { deniedCopyOf, mayBeDeniedCopy, mayHaveCopies, pathOfCopies, withholdsBytes } from '../access/denied-copies.js'
@@ -280,10 +281,10 @@ export class RepositoryCall implements RouteCall {
 
   get #sending(): FileReplyContext {
     const { request, repository } = this
-    const { isPublic, count, metadata } = this.#parts
-    // Records under a lease, and those that a new node borrows, have numbers beyond the head.
+    const { isPublic, count } = this.#parts
+    // A new record can be read a moment before the head has reached it, so the head is no upper bound.
     const hasJustArrived = ({ number = 0 }: FileRecord) =>
-      repository.record.type !== 'local' && number > this.#firstNumber && number <= metadata.head.number
+      repository.record.type !== 'local' && number > this.#firstNumber && number < PENDING
     return { format: this.#format, repository, request, isPublic, count, hasJustArrived }
   }
 
