@@ -77,11 +77,11 @@ function linesOf({ action, noun, name, fields, is_consequence }: ConfigurationCh
   ]
 }
 
-function summaryOf({ changes, unchanged }: ApplyReport, isDryRun: boolean): string {
+function summaryOf({ changes, unchanged, left_over }: ApplyReport, isDryRun: boolean): string {
   const counts = Object.entries(ACTIONS).map(
     ([verb, { done }]) => `${changes.filter(({ action }) => action === verb).length} ${isDryRun ? `to ${verb}` : done}`,
   )
-  return `${changes.length === 0 ? 'No changes' : counts.join(', ')}, ${unchanged} unchanged`
+  return `${changes.length === 0 ? 'No changes' : counts.join(', ')}, ${unchanged} unchanged${left_over ? `, ${left_over} left over` : ''}`
 }
 
 export function textOf(lines: readonly string[]): string {

@@ -80,10 +80,10 @@ async function send(paths: string[], flags: ApplyFlags, terminal: Terminal): Pro
     if (!flags.json) terminal.err.write(`cairn: ${run.sentence}\n`)
     return run.exitCode
   }
-  const { changes } = run.result
+  const { changes, left_over: leftOver = 0 } = run.result
   const problems = run.result.problems.map(locate)
   show({ ...run.result, problems })
-  if (problems.length === 0) return isDryRun && changes.length > 0 ? EXIT.found : EXIT.ok
+  if (problems.length === 0) return isDryRun && changes.length + leftOver > 0 ? EXIT.found : EXIT.ok
   if (!flags.json) terminal.err.write(`${textOf(problems)}\n`)
   const done =
     run.planned === undefined

@@ -88,6 +88,7 @@ export function sections(parts: PeopleConfigurationParts): (ConfigurationSection
       create: 'trust.put',
       update: 'trust.put',
       remove: 'trust.delete',
+      givesAccess: (rule) => !rule.has_lost_account,
       // A rule whose account was removed admits nobody, and could not be created again.
       exported: (rule) => (rule.has_lost_account ? undefined : rule),
       fault: (rules) => {

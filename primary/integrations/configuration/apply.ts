@@ -108,13 +108,13 @@ async function settleClaims(
   const { plan, claims } = run
   const { ownership } = plan
   const settled = new Map<StoredResource, ResourceClaim>()
-  const spared = new Set(plan.spared.map((task) => ownership.claimOn(task)))
+  const needed = new Set([...plan.spared, ...plan.leftOver].map((task) => ownership.claimOn(task)))
   for (const [section, resources] of state)
     for (const stored of resources) {
       const claim = ownership.claimOn({ section, stored })
       const isOwn = ownership.owns({ section, stored })
-      // A resource that the file only found is released when the file stops describing it, unless the next run must spare its denies.
-      if (claim && (!isOwn || claim.isMade || spared.has(claim) || unfinished.size > 0))
+      // A resource that the file only found is released when the file stops describing it, unless the next run must know of it.
+      if (claim && (!isOwn || claim.isMade || needed.has(claim) || unfinished.size > 0))
         settled.set(stored, { ...claim, instance: stored.instance, ...(isOwn && ownership.signature) })
     }
   const tasks = plan.tasks.filter((task) => (task.stored ? !unfinished.has(task) : begun.has(task)))
@@ -153,7 +153,7 @@ function absencesOf(
 function claimOf(
   { plan, target, claims }: ApplyRun,
   task: ResourceTask,
-  { file, values }: FileEntry,
+  { file, values, adopts }: FileEntry,
   result?: StoredResource,
 ): ResourceClaim {
   const { section, name, stored } = task
@@ -168,6 +168,7 @@ function claimOf(
     ...plan.ownership.signature,
     file,
     isMade: stored ? plan.adopts(task) || plan.ownership.claimOn(task)?.isMade === true : declared.remove !== undefined,
+    ...(adopts === false && { mayStay: true }),
     fields,
     measures: Object.fromEntries(Object.entries(values).filter(([field]) => declared.measures?.[field])),
     fingerprints: Object.fromEntries(secrets.map((field) => [field, claims.fingerprint(name, String(values[field]))])),
@@ -183,7 +184,7 @@ function changesOf({ changes, consequences }: ApplyPlan): ConfigurationChange[] 
 }
 
 function resultOf(
-  { tasks, changes, notes, problems, absent }: ApplyPlan,
+  { tasks, changes, notes, problems, absent, leftOver }: ApplyPlan,
   shown: ConfigurationChange[],
 ): ConfigurationResult {
   const more = { path: [], message: `Only the first ${MOST_PROBLEMS} problems are listed` }
@@ -193,6 +194,7 @@ function resultOf(
     unchanged:
       tasks.filter((task) => task.entry && !changes.has(task)).length +
       absent.filter((entry) => !demanding.has(entry)).length,
+    ...(leftOver.length > 0 && { left_over: leftOver.length }),
     notes,
     problems: problems.length > MOST_PROBLEMS ? [...problems.slice(0, MOST_PROBLEMS), more] : problems,
   }

@@ -14,6 +14,8 @@ export interface ResourceClaim {
   file: string
   /** The owner created or adopted the resource, and did not only find it. */
   isMade: boolean
+  /** The file said `adopt: false`, so the resource is meant to outlast its entry. */
+  mayStay?: true
   /** The fields that the file named. */
   fields: string[]
   /** What the file said in the fields that hold emergency measures. Earlier versions of Cairn did not record it. */

@@ -32,6 +32,7 @@ export class ApplyPlan {
   calls: RehearsedCall[] = []
   /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
+  leftOver: readonly ResourceTask[] = []
   absent: readonly FileEntry[] = []
   readonly #request: ConfigurationRequest
   readonly #claims: Claims
@@ -72,6 +73,7 @@ export class ApplyPlan {
     removals.plan(before, new Set(pairs.values()))
     for (const task of removals.tasks) this.tasks.push(task)
     this.spared = removals.spared
+    this.leftOver = removals.leftOver
 
     const faults = await faultsIn(target, [])
     let unpruned = before

@@ -23,6 +23,8 @@ export class Removals {
   readonly tasks: ResourceTask[] = []
   /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
+  /** Resources that still give access, although a file that prunes has dropped them: it had neither made nor adopted them. */
+  readonly leftOver: ResourceTask[] = []
   readonly #around: RemovalSurroundings
   /** The entries that declare something complete, by the section that they complete and by their own names. */
   readonly #completing: Map<string, Map<string, FileEntry>>
@@ -62,8 +64,13 @@ export class Removals {
       }
     const stays = ({ section, name }: ResourceTask, why: string) =>
       notes.push(`The ${section.title(name)} is no longer described, and stays ${why}`)
-    for (const one of dropped.found)
-      stays(one, 'because the file neither made nor adopted it. To remove it, describe it with "absent: true"')
+    for (const one of dropped.found) {
+      const givesAccess = one.stored && one.section.declared.givesAccess?.(one.stored.values)
+      const isLeftOver = prunes && givesAccess && !ownership.claimOn(one)?.mayStay
+      const toKeep = isLeftOver ? '. To keep it outside the file, apply it once with "adopt: false"' : ''
+      stays(one, `because the file neither made nor adopted it. To remove it, describe it with "absent: true"${toKeep}`)
+      if (isLeftOver) this.leftOver.push(one)
+    }
     for (const one of dropped.made)
       if (prunes) this.tasks.push(withCalls(one))
       else stays(one, 'until it is pruned')

@@ -46,6 +46,7 @@ export function grantSection(metadata: Metadata): ConfigurationSection {
       ['groups', group],
       ['repositories', repository],
     ],
+    givesAccess: ({ effect }) => effect !== 'deny',
     restricts: ({ effect, user, group, repository }) =>
       effect === 'deny' ? Object.entries({ repositories: repository, groups: group, users: user }) : undefined,
     // A deny for all repositories concerns its user or group, and no repository in particular.

@@ -63,6 +63,7 @@ export function projectSections(metadata: Metadata): ConfigurationSection[] {
       omitted: ['is_admin'],
       measures: { is_disabled: switchedTo(true) },
       fields: { role: { type: name.nullable(), calls: ({ username: user, role }) => [memberCall({ user }, role)] } },
+      givesAccess: (account) => !account.is_disabled,
       page: '/admin/projects/{project}/service-accounts/{username}',
     },
   ]

@@ -59,6 +59,7 @@ export function userSection(parts: UserSectionParts): ConfigurationSection {
     },
     whyKept: ({ username }, by) => (username === by ? 'It is your own account' : undefined),
     fault: () => lockout(parts),
+    givesAccess: (user) => !user.is_disabled,
     page: '/admin/users/{username}',
   }
 }

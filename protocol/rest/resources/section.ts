@@ -76,6 +76,8 @@ export interface ConfigurationSection {
   restricts?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
   /** For a deny: the resources that it protects, by name or pattern. Pruning keeps it while one exists that the file does not describe. */
   protects?: (resource: FieldValues) => [section: string, name: unknown][] | undefined
+  /** Whether the resource lets somebody in. If a file drops one that it cannot prune, the dry run goes on telling of it. */
+  givesAccess?: (resource: FieldValues) => boolean
   /** Lets an entry of another section declare that the files describe all resources of this section that apply to it. */
   completion?: SectionCompletion
   /** The part of a resource that an export has; undefined: none. */
@@ -95,7 +97,7 @@ export interface SectionCompletion {
   section: string
   /** The field that has the entry's name, or a pattern. */
   field: string
-  /** By section: fields that would defeat the declaration, and so return to their defaults even if the file has never named them. */
+  /** For each section, the fields that would defeat the declaration, and so return to their defaults even if the file has never named them. */
   alsoCompared: Readonly<Record<string, readonly string[]>>
   /** Names what has the same effect but lies in other sections, as far as the files do not describe it. It becomes a note. */
   uncontrolled: (view: CompletionView) => string[]

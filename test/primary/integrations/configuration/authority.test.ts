@@ -66,6 +66,24 @@ stages:
     assert.deepEqual(await grantsOn('pay'), [])
   })
 
+  it('a grant that has left a pruning file and still gives access is a difference until somebody decides', async () => {
+    await post('/repositories', { key: 'plans', format: 'generic' })
+    await post('/users', { username: 'stayer' })
+    await post('/grants', { user: 'stayer', repository: 'plans', role: 'reader' })
+    const head = 'owner: plans\nprune: true\n'
+    const described = (more = '') => `${head}grants: [{user: stayer, repository: plans, role: reader${more}}]`
+    await site.apply('plans.yaml', `${described()}\nrepositories: [{key: plans, format: generic}]`)
+    for (let run = 0; run < 2; run++) await site.apply('plans.yaml', head)
+    const { code, out } = await site.run('plans.yaml', '--dry-run')
+    assert.equal(code, 8)
+    assert.match(out, /^The grant to user stayer on plans .*"adopt: false"\nNo changes, 0 unchanged, 1 left over\n$/)
+
+    await site.apply('plans.yaml', described(', adopt: false'))
+    await site.apply('plans.yaml', head)
+    assert.equal((await site.run('plans.yaml', '--dry-run')).code, 0)
+    assert.deepEqual(await grantsOn('plans'), ['allow stayer'])
+  })
+
   it("a file does not adopt another owner's resource without taking it over, and says so", async () => {
     await site.apply('first.yaml', 'owner: first\ngroups: [{name: wanted}]')
     const text = 'owner: second\ngroups: [{name: wanted, adopt: true}]'
@@ -154,7 +172,7 @@ grants:
   - {user: clerk, repository: vault, path: docs, role: reader}`
     before(() => site.apply('vault.yaml', text))
 
-    it('has drift if somebody lets anonymous in, makes it public or widens a grant, and applying undoes that', async () => {
+    it('a repository with complete grants has drift if somebody lets anonymous in, makes it public or widens a grant, and applying undoes that', async () => {
       const [own] = Object((await site.get('/grants?user=clerk')).items)
       await site.api('PATCH', `/api/v1/grants/${own.id}`, { is_exact: false })
       await site.api('PATCH', '/api/v1/repositories/vault', { is_public: true })
@@ -166,7 +184,7 @@ grants:
       assert.deepEqual(await grantsOn('vault'), ['allow clerk'])
     })
 
-    it('is refused while a pattern covers it that the file neither describes nor lists as absent', async () => {
+    it('complete grants are refused while a pattern covers the repository that the file neither describes nor lists as absent', async () => {
       await post('/grants', { user: 'anonymous', repository: 'va*', actions: ['read'] })
       const errors = await site.refused('vault.yaml', text, '--dry-run')
       assert.match(errors, /:2: repository vault: Its grants are not complete: the grant to user anonymous on va\*/)
@@ -175,7 +193,7 @@ grants:
       assert.match(await site.apply('vault.yaml', `${listed}, absent: true}`), /1 removed/)
     })
 
-    it('keeps a deny that was made by hand until it is told to lift it', async () => {
+    it('a repository with complete grants keeps a deny that was made by hand until it is lifted', async () => {
       await post('/grants', { user: 'clerk', repository: 'vault', effect: 'deny', actions: ['read'] })
       assert.match(await site.apply('vault.yaml', text), /denies user clerk on vault restricts.*\nNo changes/)
       assert.deepEqual(await grantsOn('vault'), ['allow clerk', 'deny clerk'])
@@ -183,7 +201,7 @@ grants:
       assert.deepEqual(await grantsOn('vault'), ['allow clerk'])
     })
 
-    it('names the members, administrators, roles and trust rules that give access and are not described', async () => {
+    it('a note on complete grants names the members, administrators, roles and trust rules that give access and are not described', async () => {
       await post('/roles', { name: 'viewer', actions: ['read'] })
       await post('/projects', { key: 'safe' })
       await post('/users', { username: 'joiner', groups: ['keyholders'] })
@@ -215,7 +233,7 @@ trust_rules: [{key: door, absent: true}]`
       assert.doesNotMatch(await site.apply('safe.yaml', described), /also give access/)
     })
 
-    it('cannot be declared by another owner, not even for all repositories of a file', async () => {
+    it('complete grants cannot be declared by another owner, not even for all repositories of a file', async () => {
       const errors = await site.refused('other.yaml', 'complete_grants: true\nrepositories: [{key: vault}]')
       assert.match(errors, /Only its owner can declare its grants complete/)
     })
