@@ -204,7 +204,7 @@ function withHelpAsOption(args: readonly string[], cairn: Command): string[] {
   if (args[0] !== 'help') return [...args]
   const [first = 'help'] = words
   const names = ['help', ...cairn.commands.flatMap((command) => [command.name(), ...command.aliases()])]
-  // By itself, an unknown word gets an error with a suggestion.
+  // An unknown word is passed on alone, so that it gets an error with a suggestion.
   if (!first.startsWith('-') && !names.includes(first)) return [first]
   return words.length > 1 ? [...words, '--help'] : ['help', ...words]
 }

@@ -3,6 +3,13 @@ import { type Html, html } from '../html.js'
 
 export type PeriodChoices<Period extends string> = readonly (readonly [period: Period, title: string])[]
 
+/** The choices for figures that are kept by the day. */
+export const DAILY_PERIODS = [
+  ['7', '7 days'],
+  ['30', '30 days'],
+  ['90', '90 days'],
+] as const
+
 export function chosenPeriod<Period extends string>(
   choices: PeriodChoices<Period>,
   query: URLSearchParams,

@@ -33,7 +33,7 @@ const FEWEST_SAMPLES = 4
 const MOST_SAMPLES = 24
 const SAMPLING_MS = 200
 
-/** By default it asks once, so the round trip includes opening the connection. To compare round trips, pass `fastestOf`. */
+/** The probe asks once by default, so the round trip includes opening the connection. To compare round trips, pass `fastestOf`. */
 export async function probe(
   url: string,
   timeoutMs: number = PROBE_MS,

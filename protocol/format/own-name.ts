@@ -10,7 +10,7 @@ export interface AliasedFormat {
   readonly synonyms?: readonly string[] | undefined
 }
 
-/** For what people type, in commands, files and REST. Capitals, spaces and hyphens make no difference. Returns an unknown name as it is. */
+/** Reads a name that people type in commands, files and REST. Capitals, spaces and hyphens make no difference. Returns an unknown name as it is. */
 export function ownFormatName<T extends string | undefined>(formats: readonly AliasedFormat[], given: T): T | string {
   const aliased = aliasedFormatName(formats, given)
   if (given === undefined || formats.some(({ name }) => name === aliased)) return aliased

@@ -115,14 +115,14 @@ describe('release pipelines with jf', missing(JF), () => {
     assert.deepEqual(await found('whole/*c.txt'), ['whole/app/sub/c.txt', 'whole/new/app/sub/c.txt'])
   })
 
-  it('moves a folder, and leaves an excluded file', async () => {
+  it('jf moves a folder, and leaves an excluded file', async () => {
     await create('archive')
     await jf('rt move dev/app/* archive/ --exclusions *.log')
     assert.deepEqual(await found('dev/app/'), ['dev/app/b.log'])
     assert.deepEqual(await found('archive/'), ['archive/app/a.txt', 'archive/app/sub/c.txt'])
   })
 
-  it('moves the files of a Maven version together, although jf names them one by one', async () => {
+  it('jf moves the files of a Maven version together, although it names them one by one', async () => {
     for (const key of ['jars-dev', 'jars-prod']) await create(key, 'maven')
     await write({ 'mvn/app-1.0.pom': POM, 'mvn/app-1.0.jar': 'jar' })
     await jf('rt upload mvn/(*) jars-dev/acme/app/1.0/{1} --threads 1')

@@ -70,7 +70,7 @@ describe('promoting and rolling back', () => {
     })
 
   for (const { format: name, reads } of stagedScripts)
-    it(`moves everything that the script of ${name} has published, and loses no file`, async () => {
+    it(`a transfer moves everything that the script of ${name} has published, and loses no file`, async () => {
       const { fleet } = staged
       const format = formats.find((one) => one.name === name) ?? assert.fail()
       const [from, to] = [`${name}-s1`, `${name}-moved`]

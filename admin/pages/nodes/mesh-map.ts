@@ -21,9 +21,9 @@ export interface SiteLink {
 
 export interface MeshMap {
   period: HistoryPeriod
-  /** Those in trouble first. */
+  /** The sites in trouble come first. */
   sites: MappedSite[]
-  /** The busiest first. */
+  /** The busiest links come first. */
   links: SiteLink[]
 }
 

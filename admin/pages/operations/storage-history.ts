@@ -7,7 +7,7 @@ import type {
   registryHistoryShape,
   repositoryHistoryShape,
 } from '../../../protocol/rest/shapes/usage-history.js'
-import { chosenPeriod, periodLinks } from '../../charts/periods.js'
+import { chosenPeriod, DAILY_PERIODS, periodLinks } from '../../charts/periods.js'
 import { BYTES } from '../../charts/scale.js'
 import { lastDays } from '../../charts/time-axis.js'
 import { chartCard, chartCards, type TimeChart, timeChart } from '../../charts/time-chart.js'
@@ -18,12 +18,7 @@ import { address } from '../address.js'
 import { downloadCard } from '../packages/downloads.js'
 import { adminPath, type PageContext } from '../page.js'
 
-const PERIODS = [
-  ['7', '7 days'],
-  ['30', '30 days'],
-  ['90', '90 days'],
-  ['365', 'Year'],
-] as const
+const PERIODS = [...DAILY_PERIODS, ['365', 'Year']] as const
 const DAY_MS = 86_400_000
 /** The doctor warns from the same day on. */
 const WARNING_MS = 30 * DAY_MS

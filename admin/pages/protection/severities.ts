@@ -7,7 +7,7 @@ import {
   type CountedSeverity,
   SEVERITY_TITLES,
 } from '../../../protocol/rest/shapes/severity-words.js'
-import { chosenPeriod, periodLinks } from '../../charts/periods.js'
+import { chosenPeriod, DAILY_PERIODS, periodLinks } from '../../charts/periods.js'
 import { COUNTS } from '../../charts/scale.js'
 import { type StatPanel, statPanel, statPanels } from '../../charts/stat-panel.js'
 import { lastDays, type TimeSlots } from '../../charts/time-axis.js'
@@ -30,11 +30,6 @@ type CountedVersion = z.output<typeof countedVersionList>['items'][number]
 const PATH = '/admin/protection/severities'
 const PER_PAGE = '50'
 const MOST_REPOSITORIES = 100
-const PERIODS = [
-  ['7', '7 days'],
-  ['30', '30 days'],
-  ['90', '90 days'],
-] as const
 
 /** `tone`: that of a count above 0. A count of 0 is never green, because it says nothing about what was not examined. */
 const LOOKS: Readonly<Record<CountedSeverity, { colour: ChartColour; tone?: StatPanel['tone'] }>> = {
@@ -53,7 +48,7 @@ export async function severitySection(context: PageContext, repository: string |
   const { counts, days, left_out: leftOut } = counted
   if (counts === null)
     return html`<p class="notice">The stored versions are being counted. Reload this page in a moment.</p>`
-  const period = chosenPeriod(PERIODS, query, '30')
+  const period = chosenPeriod(DAILY_PERIODS, query, '30')
   const slots = lastDays(Number(period), nowMs)
   const first = days.slice(0, -1).find(({ day }) => Date.parse(day) >= slots.startMs)
   const panels = COUNTED_SEVERITIES.map((severity) =>
@@ -67,7 +62,7 @@ export async function severitySection(context: PageContext, repository: string |
   )
   const chart = (title: string, severities: readonly CountedSeverity[]) =>
     chartCard({ title }, trend(title, severities, days, slots))
-  return html`<div class="severities"><div class="heading"><p class="note">Stored versions, each under its worst advisory, counted ${ago(counted.counted_at, nowMs)}${!counted.is_current && ', before the newest changes'}.${leftOut.length > 0 && ` You may see only a part of ${inWords(leftOut)}, which the counts leave out.`}</p>${periodLinks(PERIODS, period, context)}</div>
+  return html`<div class="severities"><div class="heading"><p class="note">Stored versions, each under its worst advisory, counted ${ago(counted.counted_at, nowMs)}${!counted.is_current && ', before the newest changes'}.${leftOut.length > 0 && ` You may see only a part of ${inWords(leftOut)}, which the counts leave out.`}</p>${periodLinks(DAILY_PERIODS, period, context)}</div>
 ${statPanels('Stored versions by severity', panels)}${chartCards(
   chart('Malware, critical and high', ['malware', 'critical', 'high']),
   chart('Moderate, low and not rated', ['moderate', 'low', 'unrated']),

@@ -19,7 +19,7 @@ export interface TransferEnds {
 }
 
 export interface TransferredVersion {
-  /** As the source has it. */
+  /** The version as the source has it. */
   record: VersionRecord
   /** The version, its parts and its signatures, as the source has them. */
   leaving: TaggedRecord[]

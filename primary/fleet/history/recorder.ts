@@ -17,7 +17,7 @@ export class HistoryRecorder {
   readonly counts: StoredCounts
   readonly outages: StoredOutages
   readonly nowMs: () => number
-  /** By the steady clock, which shows that a node was not silent when the wall clock has leapt. */
+  /** When each node was last heard, by the steady clock. It shows that a node was not silent when the wall clock has leapt. */
   readonly #heardMs = new Map<string, number>()
 
   constructor(pool: Pick<pg.Pool, 'query'>, nowMs: () => number) {

@@ -19,7 +19,7 @@ export interface RosterNode extends Reporter {
 /** A cache evicts before it is filled to the last byte. */
 const FULL_SHARE = 0.85
 
-/** By id. A node that gets another name or site takes its history along. */
+/** Returns the nodes by id. A node that gets another name or site takes its history along. */
 export async function readRoster({ nodes, nodeHistory }: HistoryParts): Promise<Map<string, RosterNode>> {
   const former = (await nodeHistory.counts.reporters()).map((one) => ({ ...one, member: undefined }))
   const known = (await nodes.list())

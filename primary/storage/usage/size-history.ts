@@ -65,7 +65,7 @@ export async function measureContent(db: Queries, nowMs: number): Promise<void> 
   })
 }
 
-/** Of older days, a repository keeps the last one of each month, for ten years. The newest row always stays, since later days have its size. */
+/** A repository keeps the last of its older days in each month, for ten years. The newest row always stays, since later days have its size. */
 export async function pruneSizes(db: Queries, nowMs: number): Promise<void> {
   const [kept, oldest] = [dayAt(nowMs, KEPT_DAYS), dayAt(nowMs, OLDEST_DAYS)]
   await db.query({

@@ -42,7 +42,7 @@ describe('a forecast of storage', () => {
       )
     })
 
-  it('names a date, or says why there is none', () => {
+  it('a forecast names a date, or says why there is none', () => {
     const words = (changes: number[], room: number) => fullWords(forecast(changes, room), room)
     assert.equal(words(times(5, 10), 310), '1 April 2027')
     assert.equal(words(times(5, 10), 40_000), 'Not within ten years')
@@ -51,7 +51,7 @@ describe('a forecast of storage', () => {
     assert.equal(words([10], 0), 'Full')
   })
 
-  it('says what it rests on', () => {
+  it('a forecast says what it rests on', () => {
     assert.equal(
       basisWords(forecast([10, 3000, 2000, 10, -4000, 10]), (bytes) => `${bytes} B`),
       'The size grew by 10 B a day, on average over 3 days. Left out as exceptional: a rise of 5000 B in 2 days from 24 February 2027, and a fall of 4000 B on 27 February 2027.',

@@ -184,7 +184,7 @@ describe('a configuration with every section', () => {
     return cairn(['apply', ...args], { folder: site.dir, environment: { ...environment, ...login } })
   }
 
-  it('is checked without its secrets by a token that only reads, which makes the primary ask no other machine', async () => {
+  it('a configuration is checked without its secrets by a token that only reads, which makes the primary ask no other machine', async () => {
     const plugin = `plugins: [{name: far, url: "${receiver.url}/far.js", sha256: "${'a'.repeat(64)}"}]`
     await site.write('far.yaml', plugin)
     const dry = await asReader({}, 'all.yaml', 'far.yaml', '--dry-run', '--json')
@@ -198,11 +198,11 @@ describe('a configuration with every section', () => {
     assert.ok(receiver.received.length > 0 && mailLogins > 0)
   })
 
-  it('is not applied by a token that only reads, which is told the scope that it lacks', async () => {
+  it('a configuration is not applied by a token that only reads, which is told the scope that it lacks', async () => {
     assert.match((await asReader({}, 'far.yaml')).err, /only exports and dry runs; this needs the scope admin/)
   })
 
-  it('shows the schedule that the settings of backups bring along', async () => {
+  it('a dry run shows the schedule that the settings of backups bring along', async () => {
     const { out } = await site.pipe(`backup_settings: {place: "${site.dir}/backups"}`, '--dry-run')
     assert.match(out, /^\+ schedule backup \(as a consequence\)/m)
   })
@@ -241,7 +241,7 @@ describe('a configuration with every section', () => {
     assert.equal(receiver.received.length, asked)
   })
 
-  it('is exported for a token that only reads, which can neither apply it nor do anything else', async () => {
+  it('the configuration is exported for a token that only reads, which can neither apply it nor do anything else', async () => {
     assert.deepEqual(await asReader({}, '--export'), await site.run('--export'))
     assert.equal((await asReader(site.environment, 'edited.yaml')).code, 4)
     const statusOf = async (token: string | undefined, method: string, path: string, body?: object) => {
