@@ -14,6 +14,8 @@ export function configurationSchema(sections: readonly BoundSection[]): Record<s
   const shapes = sections.map((section) => {
     const { declared, types, isList } = section
     const fields = new Map([...types].map(([name, type]) => [name, isSize(name) ? type.or(size) : type]))
+    for (const [name, words] of Object.entries(declared.otherValues ?? {}))
+      fields.set(name, z.enum(words).or(fields.get(name) ?? z.never()))
     for (const [word, name] of synonymsOf(section)) fields.set(word, fields.get(name) ?? z.never())
     for (const [word, { type }] of directivesOf(section, sections)) fields.set(word, type)
     const shape = [...fields].map(([name, type]) => [name, declared.key.includes(name) ? type : type.optional()])

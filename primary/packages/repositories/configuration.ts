@@ -27,7 +27,7 @@ import {
 } from '../../../protocol/rest/resources/section.js'
 import { FORMER_RULE_NAMES } from '../../../protocol/rest/shapes/former-names.js'
 import { repositoryJson } from '../../../protocol/rest/shapes/records.js'
-import { ownTypeName } from '../../../protocol/rest/shapes/repository-type.js'
+import { OTHER_TYPE_NAMES, ownTypeName } from '../../../protocol/rest/shapes/repository-type.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Ledger } from '../../../protocol/stores/metadata/ledger.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
@@ -78,6 +78,7 @@ export function sections(parts: RepositoryConfigurationParts): ConfigurationSect
         quarantine: 'quarantine_new_versions',
         minimum_age: 'minimum_age_days',
       },
+      otherValues: { repo_type: OTHER_TYPE_NAMES },
       fields: {
         members: { calls: memberCalls },
         publish_to: {

@@ -44,6 +44,8 @@ export interface ConfigurationSection {
   fields?: Readonly<Record<string, SectionField>>
   /** Other names for fields, such as those of the command line, each with the field's name in REST. */
   synonyms?: Readonly<Record<string, string>>
+  /** Other words that a field takes, which the JSON schema must allow too. */
+  otherValues?: Readonly<Record<string, readonly string[]>>
   /** Fields of the bodies that are no configuration. */
   omitted?: readonly string[]
   /** The values of fields that a file has stopped naming, where those are neither the schema's default nor empty. */

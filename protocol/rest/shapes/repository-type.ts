@@ -10,6 +10,8 @@ const SYNONYMS: Readonly<Record<RepositoryType, readonly string[]>> = {
   virtual: ['group'],
 }
 
+export const OTHER_TYPE_NAMES: readonly string[] = Object.values(SYNONYMS).flat()
+
 /** Capitals make no difference. Returns anything that names no type as it is. */
 export function ownTypeName<T>(given: T): T | RepositoryType {
   const word = typeof given === 'string' ? given.toLowerCase() : ''

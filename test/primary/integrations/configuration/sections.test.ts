@@ -283,7 +283,7 @@ describe('a configuration with every section', () => {
     const schema = z.fromJSONSchema(await site.get('/configuration/schema'))
     schema.parse(parse(example(receiver.url, mail.port, site.dir)))
     schema.parse(await site.get('/configuration'))
-    schema.parse({ repositories: [{ key: 'a', type: 'local', public: true, quota: '10GiB', complete_grants: true }] })
+    schema.parse({ repositories: [{ key: 'a', type: 'hosted', public: true, quota: '10GiB', complete_grants: true }] })
     assert.throws(() => schema.parse({ repositories: [{ key: 'a', formt: 'npm' }] }))
   })
 
