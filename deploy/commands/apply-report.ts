@@ -72,7 +72,8 @@ function linesOf({ action, noun, name, fields, is_consequence }: ConfigurationCh
   return [
     `${ACTIONS[action].sign} ${noun} ${name}`.trimEnd() + (is_consequence ? ' (as a consequence)' : ''),
     ...fields.map(
-      ({ field, before, after }) => `    ${field}: ${action === 'update' ? `${shown(before)} -> ` : ''}${shown(after)}`,
+      ({ field, before, after }) =>
+        `    ${field}: ${action === 'update' ? `${shown(before)} -> ` : ''}${shown(action === 'remove' ? before : after)}`,
     ),
   ]
 }

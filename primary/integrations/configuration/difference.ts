@@ -28,6 +28,8 @@ export class StateDifference {
   readonly #successors = new Map<StoredResource, StoredResource>()
   readonly #added = new Map<BoundSection, StoredResource[]>()
   readonly #tasks: readonly ResourceTask[]
+  /** The resources afterwards, by their titles. */
+  readonly #remaining = new Map<string, StoredResource>()
 
   constructor(before: StoredState, after: StoredState, tasks: readonly ResourceTask[]) {
     this.#before = before
@@ -37,6 +39,7 @@ export class StateDifference {
       const earlier = new Map(before.get(section)?.map((one) => [identityOf(one), one]))
       const added: StoredResource[] = []
       for (const stored of resources) {
+        this.#remaining.set(section.title(stored.name), stored)
         const same = earlier.get(identityOf(stored))
         if (same) this.#successors.set(same, stored)
         else added.push(stored)
@@ -54,7 +57,12 @@ export class StateDifference {
 
   /** undefined: nothing has changed, for example because the file only spells a value differently. */
   changeOf(task: ResourceTask): ConfigurationChange | undefined {
-    return changeOf(task, this.results.get(task)?.values)
+    const change = changeOf(task, this.results.get(task)?.values)
+    const namesake = change?.action === 'remove' && this.#remaining.get(task.section.title(task.name))
+    if (!namesake) return change
+    // Two grants can have one name, so a removal shows what tells its resource from the one that stays.
+    const own = changeOf(task, namesake.values)?.fields.filter(({ before }) => before !== null) ?? []
+    return { ...change, fields: own.map((field) => ({ ...field, after: null })) }
   }
 
   /** Resources that an export leaves out, such as a group that exists only while somebody is in it, are no configuration. */
