@@ -10,6 +10,7 @@ import type { StoredResource } from './bound-section.js'
 import { type Claims, claimKey, type ResourceClaim } from './claims.js'
 import { hasHappened } from './difference.js'
 import { type FileEntry, MOST_PROBLEMS, problemOf, type StoredState } from './entries.js'
+import { givesAccess } from './left-over.js'
 import { type Applicant, filledPath } from './operations.js'
 import { ABSENT } from './ownership.js'
 import { pair } from './pairing.js'
@@ -108,25 +109,35 @@ async function settleClaims(
   const { plan, claims } = run
   const { ownership } = plan
   const settled = new Map<StoredResource, ResourceClaim>()
-  const needed = new Set([...plan.spared, ...plan.leftOver].map((task) => ownership.claimOn(task)))
+  const claimsOn = (tasks: readonly ResourceTask[]) => new Set(tasks.map((task) => ownership.claimOn(task)))
+  const [spared, leftOver] = [claimsOn(plan.spared), claimsOn(plan.leftOver)]
   for (const [section, resources] of state)
     for (const stored of resources) {
       const claim = ownership.claimOn({ section, stored })
-      const isOwn = ownership.owns({ section, stored })
+      if (!claim) continue
+      const kept = { ...claim, instance: stored.instance }
+      if (!ownership.owns({ section, stored }))
+        settled.set(stored, ownership.withWish(kept, ownership.hasWanted(claim)))
+      else if (leftOver.has(claim)) settled.set(stored, { ...kept, ...ownership.signature, isLeftOver: true })
       // A resource that the file only found is released when the file stops describing it, unless the next run must know of it.
-      if (claim && (!isOwn || claim.isMade || needed.has(claim) || unfinished.size > 0))
-        settled.set(stored, { ...claim, instance: stored.instance, ...(isOwn && ownership.signature) })
+      else if (claim.isMade || claim.isLeftOver || spared.has(claim) || unfinished.size > 0)
+        settled.set(stored, { ...kept, ...ownership.signature })
     }
   const tasks = plan.tasks.filter((task) => (task.stored ? !unfinished.has(task) : begun.has(task)))
   const entries = tasks.flatMap(({ entry }) => entry ?? [])
   const results = pair(entries, state, (section, stored) => ownership.owns({ section, stored }))
   for (const task of tasks) {
     const stored = task.entry && results.get(task.entry)
-    if (task.entry && stored && ownership.otherOwnerOf(task) === undefined)
-      settled.set(stored, claimOf(run, task, task.entry, stored))
+    if (!task.entry || !stored) continue
+    const earlier = settled.get(stored) ?? ownership.claimOn(task)
+    if (ownership.otherOwnerOf(task) === undefined) {
+      const wishes = earlier?.wantedBy && { wantedBy: earlier.wantedBy }
+      settled.set(stored, ownership.withWish({ ...claimOf(run, task, task.entry, stored), ...wishes }, false))
+    } else if (earlier)
+      settled.set(stored, ownership.withWish(earlier, task.entry.adopts === true && givesAccess(task)))
   }
   const known = await claims.all()
-  const wanted = [...settled.values(), ...absencesOf(plan, known, unfinished.size === 0)]
+  const wanted = [...plan.superseded.values(), ...settled.values(), ...absencesOf(plan, known, unfinished.size === 0)]
   const keys = new Set(wanted.map(claimKey))
   await claims.write(
     wanted.filter((claim) => !isDeepStrictEqual(claim, known.get(claimKey(claim)))),

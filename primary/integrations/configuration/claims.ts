@@ -16,6 +16,10 @@ export interface ResourceClaim {
   isMade: boolean
   /** The file said `adopt: false`, so the resource is meant to outlast its entry. */
   mayStay?: true
+  /** The file no longer describes the resource. The claim only serves to remind its owner, and yields to any other file. */
+  isLeftOver?: true
+  /** Other owners whose files tried to adopt this right. */
+  wantedBy?: string[]
   /** The fields that the file named. */
   fields: string[]
   /** What the file said in the fields that hold emergency measures. Earlier versions of Cairn did not record it. */

@@ -112,7 +112,9 @@ export function configurationEndpoints({
       handle: async (call) => {
         const { exportConfiguration } = await import('./export.js')
         return parts.applying.run(async () => {
-          const owners = new Set((await parts.claims.all()).values().map(({ owner }) => owner))
+          const owners = new Set(
+            (await parts.claims.all()).values().flatMap(({ owner, wantedBy = [] }) => [owner, ...wantedBy]),
+          )
           return exportConfiguration(await targetFor(readerOf(call)), owners)
         })
       },

@@ -13,6 +13,7 @@ export interface ExportOwner {
   source: string | undefined
   /** The files describe more than half of its resources. Settings that cannot be removed do not count, since every export has them. */
   isMostlyDescribed: boolean
+  hasRemovable: boolean
 }
 
 export function isExportOwner(owner: unknown): boolean {
@@ -41,6 +42,6 @@ export function exportOwners(
     const removable = all.filter(({ section }) => section.declared.remove)
     const described = removable.filter(({ claim, section }) => titles.has(section.title(claim.name)))
     const isMostlyDescribed = removable.length === 0 || described.length > removable.length / 2
-    return { name, source: all[0]?.claim.source, isMostlyDescribed }
+    return { name, source: all[0]?.claim.source, isMostlyDescribed, hasRemovable: removable.length > 0 }
   })
 }

@@ -9,12 +9,14 @@ import type {
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { isSameValue, type StoredResource } from './bound-section.js'
-import type { Claims } from './claims.js'
+import type { Claims, ResourceClaim } from './claims.js'
 import { type Consequence, StateDifference } from './difference.js'
 import { FileEntries, type FileEntry, MOST_PROBLEMS, problemOf, type StoredState, spelledSecrets } from './entries.js'
 import { exportOwners } from './export-owners.js'
+import { supersededClaims } from './left-over.js'
 import { belongsTo, Ownership } from './ownership.js'
 import { pair, unknownMentions, unmatchedAbsences } from './pairing.js'
+import { pathOwner } from './path-owner.js'
 import { Removals } from './removals.js'
 import { type ApplyTarget, readState } from './target.js'
 import { isPruning, type RehearsedCall, type ResourceTask, runTasks } from './tasks.js'
@@ -33,6 +35,7 @@ export class ApplyPlan {
   /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
   leftOver: readonly ResourceTask[] = []
+  superseded: ReadonlyMap<StoredResource, ResourceClaim> = new Map()
   absent: readonly FileEntry[] = []
   readonly #request: ConfigurationRequest
   readonly #claims: Claims
@@ -51,8 +54,17 @@ export class ApplyPlan {
     await entries.read()
     problems.push(...entries.problems)
     if (problems.length > 0) return
-    const exports = exportOwners(claimed, before, [...entries.all, ...entries.absent])
-    const ownership = new Ownership(this.#request, claimed, entries.head.owner, exports)
+    const listed = [...entries.all, ...entries.absent]
+    const path = pathOwner(this.#request.source, claimed, before, listed)
+    const ownership = new Ownership(
+      this.#request,
+      claimed,
+      entries.head.owner,
+      exportOwners(claimed, before, listed),
+      path,
+    )
+    const superseded = supersededClaims(claimed, before)
+    this.superseded = superseded
     this.ownership = ownership
     this.absent = entries.absent
     if (ownership.namesake) {
@@ -63,7 +75,8 @@ export class ApplyPlan {
     }
 
     const prunes = this.#request.prune || entries.head.prune === true
-    const removals = new Removals({ entries, ownership, prunes, lifts: this.#request.lift, notes, problems })
+    const { lift: lifts, take_over: takesOver } = this.#request
+    const removals = new Removals({ entries, ownership, superseded, prunes, lifts, takesOver, notes, problems })
     const pairs = pair(entries.all, before, (section, stored) => ownership.owns({ section, stored }))
     for (const section of target.sections)
       for (const entry of entries.all.filter((one) => one.section === section)) {
@@ -95,6 +108,8 @@ export class ApplyPlan {
     for (const fault of await faultsIn(target, tried))
       if (!faults.some(({ message }) => message === fault.message)) problems.push(fault)
     this.#noteLimits(entries.uncompared)
+    if (prunes && entries.head.owner !== undefined)
+      this.#noteList('Files without an owner were applied from this path, and keep these', ownership.othersAtPath)
     this.#noteList(
       'Complete grants do not control these, which also give access and are not described',
       removals.uncontrolled(after, results, by),
@@ -256,6 +271,10 @@ export class ApplyPlan {
     for (const { name } of this.ownership.unreplaced)
       this.notes.push(
         `An earlier export was applied from this path as ${name}, and keeps its other resources. To replace it, apply with --owner ${name}`,
+      )
+    for (const { name, source } of this.ownership.overlapped)
+      this.notes.push(
+        `An earlier export was applied from ${source} as ${name}, and keeps its resources. To replace it, apply with --owner ${name}`,
       )
     const foreign = this.tasks.flatMap((task) => {
       const owner = task.entry?.adopts ? this.ownership.otherOwnerOf(task) : undefined

@@ -6,13 +6,17 @@ import type { ConfigurationProblem } from '../../../protocol/rest/shapes/configu
 import { isSharedSource } from '../../../protocol/rest/shapes/configuration-source.js'
 import { matches } from '../../../protocol/runtime/glob.js'
 import type { BoundSection, StoredResource } from './bound-section.js'
+import type { ResourceClaim } from './claims.js'
 import { type FileEntries, type FileEntry, problemOf, type StoredState } from './entries.js'
+import { givesAccess, KEEP_OUTSIDE, whyLeftOver } from './left-over.js'
 import { belongsTo, type Ownership } from './ownership.js'
 import { namedAmong, type ResourceTask } from './tasks.js'
 
 interface RemovalSurroundings {
   entries: FileEntries
   ownership: Ownership
+  superseded: ReadonlyMap<StoredResource, ResourceClaim>
+  takesOver: boolean
   prunes: boolean
   lifts: boolean
   notes: string[]
@@ -23,7 +27,7 @@ export class Removals {
   readonly tasks: ResourceTask[] = []
   /** Resources that the file has not made and does not describe, and for which it has dropped a deny or a rule. */
   spared: ResourceTask[] = []
-  /** Resources that still give access, although a file that prunes has dropped them: it had neither made nor adopted them. */
+  /** Resources that still give access, although a file that prunes has dropped them. */
   readonly leftOver: ResourceTask[] = []
   readonly #around: RemovalSurroundings
   /** The entries that declare something complete, by the section that they complete and by their own names. */
@@ -45,9 +49,15 @@ export class Removals {
   }
 
   plan(before: StoredState, described: ReadonlySet<StoredResource>): void {
-    const { entries, ownership, prunes, lifts, notes, problems } = this.#around
+    const { entries, ownership, superseded, prunes, lifts, takesOver, notes, problems } = this.#around
     if (prunes && isSharedSource(ownership.owner)) {
       const message = `Pruning needs a named owner, because other files can be applied as ${ownership.owner}, too. Add "owner: NAME" to the file`
+      problems.push({ path: [], message })
+      return
+    }
+    const [other, ...more] = ownership.othersAtPath
+    if (prunes && other && entries.head.owner === undefined && entries.all.length > 0 && !takesOver) {
+      const message = `Pruning needs a named owner, because these files describe nothing of what was applied from this path before: the ${other} and ${more.length} more. Add "owner: NAME" to the file. If it is the same file, apply with --take-over`
       problems.push({ path: [], message })
       return
     }
@@ -65,11 +75,16 @@ export class Removals {
     const stays = ({ section, name }: ResourceTask, why: string) =>
       notes.push(`The ${section.title(name)} is no longer described, and stays ${why}`)
     for (const one of dropped.found) {
-      const givesAccess = one.stored && one.section.declared.givesAccess?.(one.stored.values)
-      const isLeftOver = prunes && givesAccess && !ownership.claimOn(one)?.mayStay
-      const toKeep = isLeftOver ? '. To keep it outside the file, apply it once with "adopt: false"' : ''
+      const isLeftOver = prunes && givesAccess(one) && !ownership.claimOn(one)?.mayStay
+      const toKeep = isLeftOver ? `. ${KEEP_OUTSIDE}` : ''
       stays(one, `because the file neither made nor adopted it. To remove it, describe it with "absent: true"${toKeep}`)
       if (isLeftOver) this.leftOver.push(one)
+    }
+    for (const one of prunes ? foreign : []) {
+      const why = whyLeftOver(one, ownership, one.stored && superseded.get(one.stored))
+      if (why === undefined) continue
+      stays(one, why)
+      this.leftOver.push(one)
     }
     for (const one of dropped.made)
       if (prunes) this.tasks.push(withCalls(one))
