@@ -35,14 +35,9 @@ export function fromAfar({ blobs, patches }: ByteCounters): number {
 
 export function countsOf(parts: ByteCounters & { served: TrafficTally; requests: ClientRequests }): NodeCounts {
   const { fromPrimary, fromUpstreams, fromPeers, toPeers, rebuilt, patches } = trafficOf(parts)
-  const counts: NodeCounts = {
+  return {
     ...parts.requests.counts,
     ...{ from_primary: fromPrimary, from_upstreams: fromUpstreams, from_peers: fromPeers, from_afar: fromAfar(parts) },
     ...{ to_peers: toPeers, rebuilt, patches },
   }
-  for (const { source, files, bytes } of parts.served.totals) {
-    counts[`${source}_files`] = files
-    counts[`${source}_bytes`] = bytes
-  }
-  return counts
 }

@@ -54,6 +54,10 @@ export const trafficFeature = nodeFeature({
     )
     observeDownloads(metrics, served)
     metrics.counter('cairn_client_requests_total', 'Requests of package clients.', () => requests.requests)
+    const received = (unit: 'files' | 'bytes') => () =>
+      requests.received.map((count) => ({ labels: { source: count.source }, value: count[unit] }))
+    metrics.counter('cairn_client_files_total', 'Files that they got, once for all ranges.', received('files'))
+    metrics.counter('cairn_client_bytes_total', 'Bytes of these, also of downloads that broke off.', received('bytes'))
     metrics.counter('cairn_client_wait_seconds_total', 'Time that their reads took, by where the file came from.', () =>
       requests.waited.map(({ source, ms }) => ({ labels: { source }, value: ms / 1000 })),
     )

@@ -108,9 +108,28 @@ it('a node that is cut off for months keeps 90 days, and reports them in parts t
   assert.equal(requestsByHour(sent).length, 1 + 90 * 24)
 })
 
+const READ = { method: 'GET', path: '/repository/web/gate', status: 200, bytes: 0, request: { headers: new Map() } }
+
+it('a download that breaks off and is resumed counts as one file with all its bytes', () => {
+  const requests = new ClientRequests()
+  const observe = (status: number, bytes: number, range?: string) => {
+    const headers = new Map(range === undefined ? [] : [['range', range]])
+    requests.observe({ ...READ, status, bytes, ms: 0, source: 'cache', request: { headers } })
+  }
+  // The client asks for the size with a range of one byte, and gives up its first attempt before any byte.
+  observe(206, 1, 'bytes=0-0')
+  observe(499, 0)
+  observe(499, 300)
+  observe(499, 200, 'bytes=300-')
+  observe(206, 500, 'bytes=500-')
+  observe(304, 0)
+  const { cache_files, cache_bytes } = requests.counts
+  assert.deepEqual([cache_files, cache_bytes], [1, 1001])
+})
+
 it('the waits of clients leave out probes, REST and uploads, and are told apart by the source of the file', () => {
   const requests = new ClientRequests()
-  const read = { method: 'GET', path: '/repository/web/gate', status: 200, source: undefined }
+  const read = { ...READ, source: undefined }
   requests.observe({ ...read, ms: 0.4 })
   requests.observe({ ...read, ms: 700, source: 'primary' })
   requests.observe({ ...read, ms: 90_000, status: 503 })
@@ -118,7 +137,7 @@ it('the waits of clients leave out probes, REST and uploads, and are told apart 
   for (const path of ['/health', '/ready', '/metrics', '/api/v1/repositories'])
     requests.observe({ ...read, path, ms: 3 })
   assert.deepEqual(addCounts({}, requests.counts), {
-    ...{ requests: 4, failures: 1, primary_ms: 700, other_ms: 90_000 },
+    ...{ requests: 4, failures: 1, primary_files: 1, primary_ms: 700, other_ms: 90_000 },
     ...{ within_1: 1, within_1000: 1, within_60000: 1 },
   })
 })

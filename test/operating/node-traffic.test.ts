@@ -78,6 +78,31 @@ it('pages, REST and metrics agree on what a node served and saved, also before a
   assert.match((await session.get(`/admin/nodes/${id}`)).text, /Saved<\/dt><dd>unknown/)
 })
 
+it('a file that a client downloads in ranges counts once in the hit rate', async (test) => {
+  const fleet = await testFleet({ nodes: 1 })
+  test.after(() => fleet.close())
+  await fleet.api('POST', '/api/v1/repositories', { key: 'files', format: 'generic', is_public: true })
+  const put = { method: 'PUT', headers: { authorization: fleet.admin }, body: randomBytes(100 * KIB) }
+  await fetch(`${fleet.primaryUrl}/repository/files/a.bin`, put)
+  await fleet.settled()
+  for (let start = 0; start < 100 * KIB; start += 10 * KIB) {
+    const headers = { range: `bytes=${start}-${start + 10 * KIB - 1}` }
+    const reply = await fetch(`${fleet.nodeUrls[0]}/repository/files/a.bin`, { headers })
+    assert.equal((await reply.arrayBuffer()).byteLength, 10 * KIB)
+  }
+
+  const total = async () => nodeHistoryShape.parse(await fleet.api('GET', '/api/v1/mesh/history')).total
+  await until(async () => (await total())?.served_bytes === 100 * KIB)
+  const { files, hit_rate } = (await total()) ?? assert.fail()
+  assert.deepEqual([files, hit_rate], [1, 0])
+  const metrics = await (await fetch(`${fleet.nodeUrls[0]}/metrics`)).text()
+  const sum = (name: string) =>
+    metrics
+      .matchAll(new RegExp(`^cairn_${name}_total\\S* (\\d+)`, 'gm'))
+      .reduce((all, [, value]) => all + Number(value), 0)
+  assert.deepEqual(['client_files', 'client_bytes', 'downloads'].map(sum), [1, 100 * KIB, 10])
+})
+
 it('a small file that a node has to get from an upstream is no hit of its cache', async (test) => {
   const upstream = await scriptedUpstream((request, response) => response.end(`the file ${request.url}`))
   const fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'] } })
