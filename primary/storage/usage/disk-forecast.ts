@@ -1,5 +1,6 @@
-/** How full the disk with the primary's data is, and when it will be full if the content goes on growing as it has lately. */
+/** How full the disk with the primary's files is, and when it will be full if the content goes on growing as it has lately. */
 import { statfs } from 'node:fs/promises'
+import { join } from 'node:path'
 import type pg from 'pg'
 import type { DiskJson } from '../../../protocol/rest/shapes/disk.js'
 import { DISK, readPlace } from '../content/place.js'
@@ -8,12 +9,11 @@ import { sizesOfContent } from './size-history.js'
 
 /** `folder`: the primary's data. */
 export async function diskForecast(pool: Pick<pg.Pool, 'query'>, folder: string, nowMs: number): Promise<DiskJson> {
-  const [{ blocks, bavail, bsize }, place, sizes] = await Promise.all([
-    statfs(folder),
-    readPlace(pool),
-    sizesOfContent(pool, FORECAST_DAYS, nowMs),
-  ])
-  const [free, hasFiles] = [bavail * bsize, (place?.url ?? DISK) === DISK]
+  const [place, sizes] = await Promise.all([readPlace(pool), sizesOfContent(pool, FORECAST_DAYS, nowMs)])
+  const hasFiles = (place?.url ?? DISK) === DISK
+  // Another disk may be mounted at the folder with the files.
+  const { blocks, bavail, bsize } = await statfs(hasFiles ? join(folder, 'store') : folder)
+  const free = bavail * bsize
   const forecast = forecastOf(sizes, hasFiles ? free : undefined, nowMs)
   return { total_bytes: blocks * bsize, free_bytes: free, has_files: hasFiles, ...forecast }
 }

@@ -44,7 +44,7 @@ export function usageHistoryEndpoints(parts: UsageHistoryParts) {
       name: 'usage.disk',
       method: 'GET',
       path: `${API}/disk`,
-      summary: "Tells how full the disk with the primary's data is, and when it will be full",
+      summary: "Tells how full the disk with the primary's files is, and when it will be full",
       access: 'auditor',
       reply: diskShape,
       handle: () => parts.disk(),

@@ -42,8 +42,21 @@ export async function sizesOfRepositories(
   })
 }
 
-/** The sizes of the whole content. A promoted file takes room on the disk once, however many repositories have it. */
+/**
+ * The sizes of the whole content. A promoted file takes room on the disk once, however many repositories have it. Before the first
+ * measurement, as after an upgrade, the sizes follow the changes of the repositories, in which such a file counts each time.
+ */
 export async function sizesOfContent(db: Queries, length: number, nowMs: number): Promise<DailySizes> {
+  const measured = await measuredSizes(db, length, nowMs)
+  const first = measured.findIndex((size) => size !== null)
+  if (first === 0) return measured
+  const { rows } = await db.query<{ scope: string }>('select scope from repository_use')
+  const [sums = []] = await sizesOfRepositories(db, [rows.map(({ scope }) => scope)], length, nowMs)
+  const copies = (sums[first] ?? 0) - (measured[first] ?? 0)
+  return sums.map((sum, i) => measured[i] ?? (sum === null ? null : sum - copies))
+}
+
+async function measuredSizes(db: Queries, length: number, nowMs: number): Promise<DailySizes> {
   const { rows } = await db.query<{ bytes: string | null }>({
     name: 'usage_content',
     text: `select (select stored_bytes from content_day where day <= d order by day desc limit 1) as bytes

@@ -1,8 +1,11 @@
 /** Sizes, downloads and forecasts of a real primary, as REST, the command, the metrics and the console tell them. */
 import assert from 'node:assert/strict'
+import { mkdir, statfs, symlink } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import pg from 'pg'
 import { dayAt } from '../../../primary/storage/usage/days.js'
+import { diskForecast } from '../../../primary/storage/usage/disk-forecast.js'
 import { pruneDownloads } from '../../../primary/storage/usage/download-history.js'
 import { measureContent, pruneSizes, sizesOfContent } from '../../../primary/storage/usage/size-history.js'
 import { diskShape } from '../../../protocol/rest/shapes/disk.js'
@@ -133,6 +136,32 @@ describe('the history of storage and downloads', () => {
     assert.match(storage, /Left out as exceptional: a rise of/)
     for (const text of [storage, await page('/browse/tools/space')])
       assert.ok(text.includes(inWords(quotas[0]?.full_at)))
+  })
+
+  it('after an upgrade, the forecast of the disk rests on the earlier sizes of the repositories', async () => {
+    const growth = async () => {
+      const { growth_bytes_per_day, basis_days } = diskShape.parse(await api('GET', 'disk'))
+      return [growth_bytes_per_day, basis_days]
+    }
+    const known = await growth()
+    // The upgrade was two days ago, and half of the bytes of that day were copies.
+    await pool.query('delete from content_day where day < $1', [dayAt(Date.now(), 2)])
+    await pool.query(
+      'update content_day set stored_bytes = stored_bytes - (select min(stored_bytes) / 2 from content_day)',
+    )
+    assert.deepEqual(await growth(), known)
+    await pool.query('delete from content_day')
+    assert.deepEqual(await growth(), known)
+    await measureContent(pool, Date.now())
+  })
+
+  it('the forecast is for the disk that has the files, if that is not the disk of the data folder', async (test) => {
+    const data = join(fleet.dir, 'two-disks')
+    await mkdir(data)
+    await symlink('/dev/shm', join(data, 'store'))
+    const [own, other] = await Promise.all([statfs(data), statfs('/dev/shm')])
+    if (own.blocks === other.blocks) return test.skip('this machine has no second file system')
+    assert.equal((await diskForecast(pool, data, Date.now())).total_bytes, other.blocks * other.bsize)
   })
 
   it("the forecast of a project is hidden from a member who may not see all of the project's repositories", async () => {
