@@ -1,6 +1,7 @@
 /** `cairn search`: finds packages as the console's search does, at the primary or at a node. */
 import type { Command } from 'commander'
-import { listOf, printable } from '../client.js'
+import { placesInWords } from '../../protocol/rest/shapes/place-words.js'
+import { type Client, listOf, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, type Columns, connect, print, type Terminal, tableOf } from '../terminal.js'
@@ -14,6 +15,7 @@ interface SearchFlags extends ClientFlags {
 }
 
 const MOST_RESULTS = 1000
+const MOST_USED_NAMES = 5
 const DESCRIPTION_CHARACTERS = 60
 
 const COLUMNS: Columns<ItemOf<'GET /search/packages'>> = {
@@ -60,7 +62,21 @@ async function search(q: string, flags: SearchFlags, terminal: Terminal): Promis
   if (found.notice !== undefined) say(found.notice)
   else if (found.is_complete === false) say('The search is still being brought up to date, so packages may be missing.')
   else if (isEmpty) say(`No package that you may see matches ${q}.`)
+  if (isEmpty && found.notice === undefined && format === undefined && repository === undefined)
+    for (const sentence of await namesInUse(client, q)) say(sentence)
   if (found.next) say('More packages match. Add words, or raise --limit.')
+}
+
+/** The search knows only packages that repositories offer. Others may be inside images, or be needed by packages. */
+async function namesInUse(client: Client, q: string): Promise<string[]> {
+  if (/\s/.test(q)) return []
+  // The names are only a hint. Anonymous callers, nodes that are cut off, and earlier versions do not get or tell them.
+  const found = await client
+    .call('GET /who-uses/names', { query: { q, limit: MOST_USED_NAMES } })
+    .catch(() => undefined)
+  return listOf(found?.items).map(
+    (one) => `In use: ${one.package} (${placesInWords(one)}). \`cairn who-uses ${one.package}\` tells more.`,
+  )
 }
 
 function shortened(text: string): string {

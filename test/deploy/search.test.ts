@@ -16,6 +16,8 @@ describe('`cairn search`', () => {
       await fleet.api('POST', '/api/v1/repositories', { key, format: 'npm', is_public: key === 'open' })
       await fleet.api('PUT', `/repository/${key}/${name}`, publishDocument({ name, version: '1.3.0' }))
     }
+    const manifest = { name: 'shop', version: '1.0.0', dependencies: { 'log4js-core': '^1.0.0' } }
+    await fleet.api('PUT', '/repository/closed/shop', publishDocument(manifest))
     await fleet.settled()
   })
   after(() => fleet?.close())
@@ -43,6 +45,16 @@ describe('`cairn search`', () => {
     assert.deepEqual(await search('zebra'), { code: 0, out: '', err: 'No package that you may see matches zebra.\n' })
     assert.match((await search('left --limit 1')).err, /^More packages match/)
     assert.match((await search('CVE-2021-44228')).err, /^This search does not look at advisories/)
+  })
+
+  it('a search that finds nothing names the packages that are in use without being stored, but not to anonymous', async () => {
+    const none = 'No package that you may see matches log4js.\n'
+    assert.deepEqual(await search('log4js'), {
+      code: 0,
+      out: '',
+      err: `${none}In use: log4js-core (needed by shop). \`cairn who-uses log4js-core\` tells more.\n`,
+    })
+    assert.deepEqual(await search('log4js', fleet.primaryUrl, ''), { code: 0, out: '', err: none })
   })
 
   it('a misspelled repository or format is an error, and no empty result', async () => {
