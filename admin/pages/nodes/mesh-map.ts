@@ -7,7 +7,8 @@ import type { mapShape } from '../../../protocol/rest/shapes/mesh.js'
 import type { HistoryPeriod, sitesShape } from '../../../protocol/rest/shapes/node-history.js'
 import { type Html, html } from '../../html.js'
 import { bytes, count, milliseconds, percent } from '../../units.js'
-import { type Site, sitePath, siteState } from './sites.js'
+import { sitePath } from './site-path.js'
+import { type Site, siteState } from './sites.js'
 
 type Mesh = z.output<typeof mapShape>
 export type MappedSite = Site & Pick<Mesh['places'][number], 'cache_used_bytes' | 'cache_limit_bytes'>

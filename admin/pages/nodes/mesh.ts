@@ -11,7 +11,8 @@ import { type AdminPage, adminPath } from '../page.js'
 import { PERIODS, periodOf, periodWords, shown } from './history.js'
 import { drawMap, fromPrimary, type MappedSite, MOST_DRAWN, meshMap, type SiteLink } from './mesh-map.js'
 import { partOf } from './node-list.js'
-import { sitePath, siteState, siteTroubles } from './sites.js'
+import { sitePath } from './site-path.js'
+import { siteState, siteTroubles } from './sites.js'
 
 const map: AdminPage = {
   path: '/admin/nodes/map',

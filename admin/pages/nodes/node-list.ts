@@ -9,6 +9,7 @@ import { api, type RestQuery, type RestReader } from '../../rest.js'
 import { ago, listing, numbers, pager, row, table } from '../../table.js'
 import { bytes, count } from '../../units.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
+import { sitePath } from './site-path.js'
 
 export type ListedNode = z.output<typeof nodeShape>
 
@@ -49,7 +50,7 @@ export const nodeListPage: AdminPage = {
   },
 }
 
-/** Nodes in trouble come first, the farthest behind at the top, and those that have left come last. */
+/** Nodes in trouble come first: the offline ones, and then the farthest behind. Those that have left come last. */
 export async function allNodes(rest: RestReader, filter: RestQuery = {}): Promise<ListedNode[]> {
   const nodes: ListedNode[] = []
   for (let after: string | null | undefined; after !== null;) {
@@ -65,7 +66,10 @@ export async function allNodes(rest: RestReader, filter: RestQuery = {}): Promis
     if (troubleOf(node) !== '') return node.lag ?? 0
     return node.status === 'revoked' || node.replaced_by !== null ? -2 : -1
   }
-  return nodes.sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : Number(a.name > b.name)))
+  const isOut = (node: ListedNode) => Number(node.status === 'offline' && node.replaced_by === null)
+  return nodes.sort(
+    (a, b) => isOut(b) - isOut(a) || rank(b) - rank(a) || (a.name < b.name ? -1 : Number(a.name > b.name)),
+  )
 }
 
 /** The part of a long list that the page's query asks for, and the links to the other parts. */
@@ -136,7 +140,7 @@ export function stateOf({ status, replaced_by: successor }: ListedNode): Content
 export function placeOf({ site, region, is_hub }: ListedNode): Content {
   const more = [region !== null && `region ${region}`, is_hub && 'hub'].filter((one) => typeof one === 'string')
   if (site === null) return more.join(', ') || '—'
-  return html`<a href="${adminPath`/sites/${site}`}">${site}</a>${more.length > 0 && below(more.join(', '))}`
+  return html`<a href="${sitePath(site)}">${site}</a>${more.length > 0 && below(more.join(', '))}`
 }
 
 /** The URL that clients use, and the address that the primary hears from, if that is another one. */

@@ -5,8 +5,8 @@ import { type SpanKind, timeLine } from '../../charts/time-line.js'
 import { type Content, type Html, html } from '../../html.js'
 import { numbers, row, table } from '../../table.js'
 import { count, lengthOfTime } from '../../units.js'
-import { adminPath } from '../page.js'
 import { type NodeHistory, periodWords, slotsOf } from './history.js'
+import { sitePath } from './site-path.js'
 
 type Outage = NodeHistory['outages'][number]
 
@@ -68,9 +68,7 @@ function outageTable(outages: readonly Outage[], nowMs: number): Content {
   const rows = outages.map((outage) => {
     const { fromMs, toMs, kind } = spanOf(outage, nowMs)
     return row(
-      outage.site === null
-        ? (outage.name ?? PRIMARY)
-        : html`<a href="${adminPath`/sites/${outage.site}`}">${outage.site}</a>`,
+      outage.site === null ? (outage.name ?? PRIMARY) : html`<a href="${sitePath(outage.site)}">${outage.site}</a>`,
       outage.name ?? '—',
       kind.name,
       html`<time datetime="${outage.began_at}">${timeName(fromMs)}</time>`,

@@ -11,6 +11,7 @@ import { type AdminPage, adminPath } from '../page.js'
 import { historyCharts, historyOf, historyPanels, PERIODS, periodOf, periodWords, shown } from './history.js'
 import { allNodes, nodeTable, partOf, troubleList } from './node-list.js'
 import { outageSection } from './outages.js'
+import { askedSite, sitePath } from './site-path.js'
 
 export type Site = z.output<typeof siteShape>
 
@@ -59,8 +60,8 @@ const overview: AdminPage = {
 const one: AdminPage = {
   path: '/admin/sites/{name*}',
   show: async (context) => {
-    const { rest, params, nowMs } = context
-    const site = params.name ?? ''
+    const { rest, nowMs } = context
+    const site = askedSite(context)
     const history = await historyOf(context, { site })
     const nodes = (await allNodes(rest, { site })).filter(({ last_heartbeat }) => last_heartbeat !== null)
     const { items, links } = partOf(nodes, context)
@@ -81,10 +82,6 @@ const one: AdminPage = {
 }
 
 export const sitePages: readonly AdminPage[] = [overview, one]
-
-export function sitePath(site: string, period: HistoryPeriod): string {
-  return `${adminPath`/sites/${site}`}?period=${period}`
-}
 
 /** The worst that can be said of a site now, and the class of `.state` for it. */
 export function siteState({ nodes, online, troubles, slowness }: Site): { look: string; text: string } {

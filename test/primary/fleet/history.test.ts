@@ -136,6 +136,47 @@ describe('the history of a fleet', () => {
     )
   })
 
+  it('the links to a site lead to its page, also if its name cannot be part of a path', async () => {
+    const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const follow = async (from: string, text: string) => {
+      const link = new RegExp(`<a href="([^"]+)">${RegExp.escape(text)}</a>`).exec((await session.get(from)).text)
+      const { pathname, search } = new URL(link?.[1]?.replaceAll('&#38;', '&') ?? assert.fail(text), fleet.primaryUrl)
+      return pathname + search
+    }
+    for (const [i, site] of ['EU\\Faro', 'EU//Faro', 'EU/../Faro', 'Faro/', '..', '.', '-'].entries()) {
+      await joined(`faro-${i}`, { site })
+      const path = await follow(`/admin/nodes?name=faro-${i}`, site)
+      for (const one of [path, await follow(path, '90 days'), await follow('/admin/sites', site)])
+        assert.match(await page(one), new RegExp(`Site ${RegExp.escape(site)} .* faro-${i} `), one)
+    }
+  })
+
+  it('an offline node is named before one that is merely behind, in the lists of sites and of nodes', async () => {
+    const behind = [await joined('aveiro-1', { site: 'Aveiro' })]
+    for (const name of ['braga-1', 'braga-3']) behind.push(await joined(name, { site: 'Braga' }))
+    const offline = await joined('braga-2', { site: 'Braga' })
+    await fleet.api('POST', '/api/v1/repositories', { key: 'news', format: 'generic' })
+    await offline.beat()
+    // Without the field `log`, a node is compared with the present head of the log.
+    await query(
+      databaseUrl,
+      `update node_status set at = at - interval '1 hour' where id = '${offline.id}';
+       update node_status set status = status::jsonb - 'log' where id in ('${behind.map(({ id }) => id).join("', '")}')`,
+    )
+    const [first, second] = (await sites()).sites.filter(({ site }) => ['Aveiro', 'Braga'].includes(site))
+    assert.deepEqual([first?.troubles[0], second?.site], ['The node braga-2 is offline', 'Aveiro'])
+    assert.match(await page('/admin/sites/Braga'), /braga-2 is offline.* braga-1 is \d+ changes? behind/)
+  })
+
+  it('a site whose requests fail needs attention, although its node is online and answers fast', async () => {
+    const troublesWith = async (name: string, failures: number) => {
+      await (await joined(name)).report([hour(0, { requests: 200, failures, within_5: 200 })])
+      return (await sites()).sites.find(({ site }) => site === name)?.troubles
+    }
+    assert.deepEqual(await troublesWith('evora', 2), [])
+    assert.deepEqual(await troublesWith('beja', 150), ['75 % of the requests in this period failed'])
+  })
+
   it('an unknown site or node is refused, and the figures of an older node are unknown instead of zero', async () => {
     await assert.rejects(history('site=Lisboa'), /There is no site Lisboa/)
     await assert.rejects(history('site=Lisbon&node=attic'), /There is no node attic at the site Lisbon/)
