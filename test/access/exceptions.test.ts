@@ -127,3 +127,38 @@ describe('random grants with exceptions', () => {
     assert.ok(allowed > ROUNDS, 'it applies the grants without exceptions')
   })
 })
+
+describe('many grants with many exceptions', () => {
+  /** Each grant leaves out `secret/` and folders of its own, which the others cover. */
+  function ruleOf(grants: number, exceptions: number, below: (grant: number) => string): current.AccessRule {
+    const records = Array.from({ length: grants }, (_, grant) => {
+      const own = Array.from({ length: exceptions - 1 }, (_, index) => `${below(grant)}*g${grant}-${index}/`)
+      const except = [...own, `${below(grant)}secret/`]
+      const sentence: Sentence = { who: 'ann', does: ['read'], where: 'mine', below: below(grant), except }
+      return grantOf(sentence, grant, new Map()).map((step) => Object(step).record as GrantRecord)
+    }).flat()
+    const metadata: current.RuleContext['metadata'] = {
+      access: () => undefined,
+      grantsTo: ({ name }) => (name === 'ann' ? records : []),
+    }
+    const principal: Principal = { name: 'ann', user: user('ann'), token: undefined }
+    return current.ruleFor(principal, 'read', PLACE, { metadata, anonymousReads: true })
+  }
+
+  it('the withheld paths of hundreds of grants with 200 exceptions are exact, and grow no faster than the grants', () => {
+    for (const [grants, exceptions] of [
+      [20, 20],
+      [300, 200],
+    ] as const)
+      for (const below of [() => '', (grant: number) => `team-${grant}/`]) {
+        const rule = ruleOf(grants, exceptions, below)
+        assert.ok(rule.decision === undefined)
+        assert.ok(JSON.stringify(rule.withheld).length < 3 * JSON.stringify(rule.granted).length)
+        for (const name of ['secret/x', 'g7-7/x', 'open/x']) {
+          const isLeftOut = name === 'secret/x' || (name === 'g7-7/x' && below(7) !== '')
+          assert.equal(anyHasPath(rule.withheld, below(7) + name), isLeftOut, name)
+          assert.equal(current.applyRule(rule, below(7) + name).allowed, !isLeftOut, name)
+        }
+      }
+  })
+})

@@ -12,11 +12,10 @@ import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Grammar } from '../../format/grammar.js'
 import { labelOf, type ReasonSource, type VersionJudge } from '../../format/reason.js'
-import { sha256 } from '../../runtime/sha256.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import type { PublishTarget } from '../../stores/publish-target.js'
 import type { Gate } from './gate.js'
-import { anyHasPath, coverage, type PathSet } from './path-set.js'
+import { anyHasPath, coverage, digestOfSets, type PathSet } from './path-set.js'
 import { requireAccess } from './refusal.js'
 
 /** The folder with all files of a package, with a slash at its end; '' if they can be anywhere. */
@@ -37,7 +36,7 @@ export function deniedVersions(denied: readonly PathSet[], grammar: Grammar | un
       ? { rule: 'access', reason: `A grant denies read on the files of ${labelOf(version)}` }
       : undefined
   return {
-    digest: sha256(JSON.stringify(denied)),
+    digest: digestOfSets(denied),
     about: (name) => {
       const folder = folderOfPackage(grammar, name)
       return denied.some((paths) => coverage([paths], folder) === undefined) ? judge : undefined

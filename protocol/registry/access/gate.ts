@@ -33,6 +33,7 @@ import {
   isEverAllowed,
   membershipsIn,
   NODE_PRINCIPAL,
+  outlineOf,
   PROVIDER_PRINCIPAL,
   type RuleContext,
   type RuledRepository,
@@ -185,6 +186,12 @@ export class Gate implements Access {
     this.#follow()
     const isIndex = (path: string) => this.#indexAt(repository.format, path) === 'repository'
     return pathRightsOf(this.#rule(principal, 'read', repository), isIndex)
+  }
+
+  /** Equal for principals whose rights to the action are decided by the same paths. */
+  outline(principal: Principal, action: Action, repository: RepositoryRecord): boolean | string[] {
+    this.#follow()
+    return outlineOf(this.#rule(principal, action, repository))
   }
 
   /** Whether a grant forbids the action on every path, as opposed to none allowing it. */

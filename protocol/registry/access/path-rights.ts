@@ -3,7 +3,7 @@
  * with the same digest can share what is made from them. They say nothing about staleness.
  */
 import { sha256 } from '../../runtime/sha256.js'
-import { anyHasPath, coverage, type PathSet } from './path-set.js'
+import { anyHasPath, coverage, digestOfSets, type PathSet } from './path-set.js'
 import { type AccessRule, allowedPrefixes, applyRule, outlineOf } from './rule.js'
 
 export interface PathRights {
@@ -31,7 +31,7 @@ export function pathRightsOf(rule: AccessRule, isIndex: (path: string) => boolea
 
 export function withDenies(rights: PathRights, denied: readonly PathSet[]): PathRights {
   return {
-    digest: digestOf([rights.digest, denied]),
+    digest: digestOf([rights.digest, digestOfSets(denied)]),
     denied: [...rights.denied, ...denied],
     prefixes: rights.prefixes,
     allows: (path) => rights.allows(path) && !anyHasPath(denied, path),

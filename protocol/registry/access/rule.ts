@@ -34,7 +34,7 @@ import type { Decision } from './access.js'
 import { coverageOf, type GrantCoverage } from './grant-paths.js'
 import { scopeAdvice } from './machine-advice.js'
 import { beginsWith, exactly, literalPrefix, patternOf, spellingsOf } from './path.js'
-import { coverage, hasPath, inOrder, narrowedTo, type PathSet, pathSet, remainderOf } from './path-set.js'
+import { coverage, digestOfSets, hasPath, narrowedTo, type PathSet, pathSet, remainderOf } from './path-set.js'
 import { actionsOf } from './roles.js'
 import { scopedPaths } from './scope.js'
 
@@ -151,13 +151,18 @@ function condensed(parts: RuleParts): AccessRule {
   const refusal = { decision: scopes.includes('') ? closed : outOfScope }
   if (!deny && open.length === 0 && effective.length === 0) return refusal
   const granted = [...open.map(({ paths }) => paths), ...effective.map(({ paths }) => narrowedTo(paths, scopes))]
-  const gaps = [...open, ...effective]
-    .flatMap(({ paths }) => paths.except)
-    .flatMap(({ pattern }) => remainderOf(pattern, granted) ?? [])
-  const whole = [...open, ...(scopes.includes('') ? allows : [])].find(({ paths }) => paths.pattern === '')
-  if (whole && !deny && gaps.length === 0) return { decision: whole.decision }
+  const [whole] = [...open, ...(scopes.includes('') ? allows : [])]
+    .filter(({ paths }) => paths.pattern === '')
+    .sort((a, b) => a.paths.except.length - b.paths.except.length)
+  // An allow for the whole repository covers every exception but its own.
+  const exceptions = (whole ? [whole] : [...open, ...effective]).flatMap(({ paths }) => paths.except)
+  const gaps = remainderOf(
+    exceptions.map(({ pattern }) => pattern),
+    granted,
+  )
+  if (whole && !deny && !gaps) return { decision: whole.decision }
   const forbidden = denies.map(({ paths }) => paths)
-  return { ...parts, decision: undefined, granted, forbidden, withheld: [...forbidden, ...gaps] }
+  return { ...parts, decision: undefined, granted, forbidden, withheld: gaps ? [...forbidden, gaps] : forbidden }
 }
 
 export function applyRule(rule: AccessRule, path: string | undefined): Decision {
@@ -181,8 +186,8 @@ export function isAllowedBelow(rule: AccessRule, prefix: string): boolean | unde
 }
 
 /** Equal for rules that decide alike by the same sets of paths. */
-export function outlineOf(rule: AccessRule): boolean | PathSet[][] {
-  return rule.decision ? rule.decision.allowed : [inOrder(rule.forbidden), inOrder(rule.granted)]
+export function outlineOf(rule: AccessRule): boolean | string[] {
+  return rule.decision ? rule.decision.allowed : [digestOfSets(rule.forbidden), digestOfSets(rule.granted)]
 }
 
 /** Whether the action is allowed on at least one path. */

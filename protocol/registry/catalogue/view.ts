@@ -12,7 +12,6 @@ import type { VersionRefusal } from '../../format/reason.js'
 import { type MemberRestriction, membersOf, type Repository, type SingleRepository } from '../../format/repository.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Gate } from '../access/gate.js'
-import { outlineOf, ruleFor } from '../access/rule.js'
 import { type DescribedPackage, describePackage } from './entry.js'
 import type { LargePackages } from './large-packages.js'
 import { newestOf } from './newest.js'
@@ -83,9 +82,7 @@ export class CatalogueView {
   get rights(): string {
     const { record, virtual } = this.repository
     const { members = [], readableMembers } = virtual ?? {}
-    const rules = (['read', 'audit'] as const).map((action) =>
-      outlineOf(ruleFor(this.#principal, action, record, this.#gate.context)),
-    )
+    const rules = (['read', 'audit'] as const).map((action) => this.#gate.outline(this.#principal, action, record))
     return JSON.stringify([record.scope, members.map((member) => member.record.scope), readableMembers, rules])
   }
 
