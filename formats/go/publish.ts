@@ -59,6 +59,16 @@ export async function putZip(call: ModuleFileCall): Promise<Reply> {
   })
 }
 
+/** Whether the request came to the address that `jf go-publish` uses. */
+function isFromJf({ base }: ModuleFileCall): boolean {
+  return base.includes('/artifactory/api/')
+}
+
+/** `jf` names the outputs of a build by their SHA-1. */
+function hashesOf(call: ModuleFileCall): { hashes?: 'sha1'[] } {
+  return isFromJf(call) ? { hashes: ['sha1'] } : {}
+}
+
 function versionTaken(sentence: string): RegistryError {
   return new RegistryError('conflict', sentence, { code: 'version_taken' })
 }
@@ -80,12 +90,12 @@ export function zipOf({ params }: ModuleFileCall): ModuleFile {
 }
 
 async function receive(
-  { request }: ModuleFileCall,
+  call: ModuleFileCall,
   target: PublishTarget,
   { module, version }: ModuleFile,
 ): Promise<RecordedFile> {
-  const { body, length, signal } = request
-  const options = { limit: MODULE_LIMIT, signal, ...(length === undefined ? {} : { length }) }
+  const { body, length, signal } = call.request
+  const options = { limit: MODULE_LIMIT, signal, ...hashesOf(call), ...(length === undefined ? {} : { length }) }
   return { path: pathOf(module, version, 'zip'), ...(await target.receive(body, options)) }
 }
 
@@ -137,12 +147,16 @@ async function storeFiles(
   const { signal } = call.request
   const { module, version } = what
   const goMod = source.goMod ?? generatedGoMod(what)
+  const options = { signal, ...hashesOf(call) }
   const zip = source.isModuleZip
     ? sent
-    : { ...sent, ...(await target.receive(copyEntries(bytes, source.files, signal), { limit: MODULE_LIMIT, signal })) }
+    : {
+        ...sent,
+        ...(await target.receive(copyEntries(bytes, source.files, signal), { limit: MODULE_LIMIT, ...options })),
+      }
   const mod: RecordedFile = {
     path: pathOf(module, version, 'mod'),
-    ...(await target.receive(singleChunk(goMod), { limit: goMod.length, length: goMod.length, signal })),
+    ...(await target.receive(singleChunk(goMod), { limit: goMod.length, length: goMod.length, ...options })),
   }
   return [zip, mod]
 }
@@ -199,16 +213,17 @@ async function commit(
   }
 }
 
+/** `jf` takes status 200 for a failure. */
 function publishedReply(
-  { base }: ModuleFileCall,
+  call: ModuleFileCall,
   { module, version }: ModuleFile,
   entry: GoEntry,
   status: 200 | 201,
 ): Reply {
   const { sum, goModSum: ofGoMod } = entry
-  return json({ module, version, sum, go_mod_sum: ofGoMod }, status, {
+  return json({ module, version, sum, go_mod_sum: ofGoMod }, isFromJf(call) ? 201 : status, {
     'cache-control': 'no-store',
-    location: `${base}/${pathOf(module, version, 'zip')}`,
+    location: `${call.base}/${pathOf(module, version, 'zip')}`,
   })
 }
 

@@ -94,6 +94,18 @@ describe('release pipelines with jf', missing(JF), () => {
     assert.equal(await get('modules/example.test/lib/@v/list'), 'v1.2.0\n')
   })
 
+  it('jf go-publish can be repeated, and its build promotes only its own version', missing(program('go')), async () => {
+    await create('released-modules', 'go')
+    await jf('go-publish v1.3.0', within('lib'))
+    await jf('go-publish v1.3.0', within('lib'))
+    await jf('go-publish v1.4.0 --build-name lib --build-number 2', within('lib'))
+    await jf('rt build-publish lib 2')
+    assert.equal((await found('modules/* --build lib/2')).length, 2)
+    await jf('rt build-promote lib 2 released-modules')
+    assert.equal(await get('released-modules/example.test/lib/@v/list'), 'v1.4.0\n')
+    assert.equal(await get('modules/example.test/lib/@v/list'), 'v1.2.0\nv1.3.0\n')
+  })
+
   it('copies files and folders with their properties, also to other paths and over a file', async () => {
     await jf('rt upload in/(*) dev/app/{1} --target-props os=linux')
     await jf('rt copy dev/app/*.txt prod/ --dry-run')

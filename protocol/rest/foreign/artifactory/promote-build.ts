@@ -44,7 +44,10 @@ export async function promoteBuild(call: ForeignCall): Promise<Reply> {
   if (!recorded) throw noBuild(build)
   const gone = recorded.find(({ holders }) => holders.length === 0)
   if (gone)
-    throw new RegistryError('conflict', `The build's output ${gone.path} is no longer in a repository that you may see`)
+    throw new RegistryError(
+      'conflict',
+      `The build's output ${gone.path} is no longer in a repository that you may see, or a rule withholds it`,
+    )
   const outputs = recorded.filter((output) => source === undefined || isIn(output, source) || isIn(output, to))
   if (outputs.length === 0)
     throw new RegistryError(
