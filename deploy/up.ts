@@ -3,7 +3,6 @@
  * those that are, and stops all of them on Ctrl-C, the embedded Postgres last. A part that ends unexpectedly is reported and not restarted.
  * If `up` is killed with -9, its parts keep running, and the next `up` adopts them.
  */
-import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { stopEmbedded } from '../primary/database/postgres/stop.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
@@ -12,16 +11,10 @@ import type { Client } from './client.js'
 import { requireFreePorts, type WantedPort } from './ports.js'
 import { endingSignals } from './signals.js'
 import { adopt, kill, launch, type PartProcess, stop, untilReady } from './up/child.js'
+import { forgetPassword, unshownPassword } from './up/first-password.js'
 import type { MachineUpstream } from './up/machine-upstreams.js'
 import type { PlannedPart, UpPlan } from './up/plan.js'
-import {
-  hasJoined,
-  isPassword,
-  joinToken,
-  localAdministrator,
-  localToken,
-  quickstartRepositories,
-} from './up/quickstart.js'
+import { hasJoined, isPassword, joinToken, localAdministrator, quickstartRepositories } from './up/quickstart.js'
 import type { Welcome } from './up/welcome.js'
 
 export interface UpOptions {
@@ -68,7 +61,8 @@ async function runAll(options: UpOptions, signal: AbortSignal, ending: Promise<v
   const startedMs = Date.now()
   const { plan, report } = options
   await demandPorts(plan, options.host)
-  const password = await generatedPassword(options)
+  // The password is generated here, since output of the primary goes into its log file.
+  const password = options.adminPassword === undefined ? await unshownPassword(plan) : undefined
   const failed = new AbortController()
   const primaryStarted = startPrimary(options, password, signal)
   primaryStarted.catch((error) => failed.abort(error))
@@ -84,6 +78,7 @@ async function runAll(options: UpOptions, signal: AbortSignal, ending: Promise<v
   const children = [primary, ...started].filter((child) => child !== undefined)
   const seconds = (Date.now() - startedMs) / 1000
   options.ready({ children, password: shown, repositories, program: options.program, logs: plan.logs, seconds })
+  await forgetPassword(plan)
   const ended = ({ part }: PartProcess, how: string) =>
     signal.aborted || report(`${part.name} has ended (${how}); the others go on`)
   await Promise.race([ending, untilNoneRuns(plan, children, ended)])
@@ -148,12 +143,6 @@ function portsOf({ part, port, ports }: PlannedPart, host: string): WantedPort[]
     setting: part === 'primary' ? ('fleetPort' as const) : ('port' as const),
   }))
   return [{ host, port, setting: 'port' }, ...others]
-}
-
-/** The password is generated here, since output of the primary goes into its log file. */
-async function generatedPassword({ plan, adminPassword }: UpOptions): Promise<string | undefined> {
-  if (adminPassword !== undefined || (await localToken(plan.primary)) !== undefined) return undefined
-  return randomBytes(15).toString('base64url')
 }
 
 async function confirmed(primary: PlannedPart, password: string | undefined): Promise<string | undefined> {

@@ -88,7 +88,11 @@ async function nothingRuns(welcome: Welcome): Promise<void> {
   )
 }
 
-it('the first start sets everything up, and Ctrl-C stops everything', async () => {
+it('the first start that succeeds sets everything up and shows the password, and Ctrl-C stops everything', async () => {
+  // Both ports are free at first, so the primary creates the administrator before it finds the second one taken.
+  const failing = up('--fleet-port', String(port))
+  assert.notEqual(await failing.ended, 0)
+
   const first = up()
   const welcome = await ready(first)
   assert.deepEqual(
@@ -106,6 +110,7 @@ it('the first start sets everything up, and Ctrl-C stops everything', async () =
   for (const { pid, name } of welcome.parts) assert.equal(await pidOf(name), pid)
   const logs = await readFile(join(dir, 'data', 'logs', 'primary.log'), 'utf8')
   assert.ok(!logs.includes(welcome.password), 'the password is in no log')
+  await until(async () => !(await readdir(join(dir, 'data'))).includes('unshown-password'))
 
   const second = up()
   assert.equal(await second.ended, 6)
