@@ -10,7 +10,7 @@ import { groupResource } from '../../protocol/rest/resources/group.js'
 import { roleResource } from '../../protocol/rest/resources/role.js'
 import { ANONYMOUS_DENY } from '../../protocol/rest/shapes/grants.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
-import { type Client, listOf, printable } from '../client.js'
+import { type Client, listOf, PRIMARY_TOO_OLD, printable } from '../client.js'
 import { usageError } from '../exit-code.js'
 import type { ItemOf } from '../routes.js'
 import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
@@ -138,12 +138,22 @@ function createGrant(terminal: Terminal): Command {
       const effect = flags.deny ? 'deny' : 'allow'
       const draft = { user, group, token, repository, path, ...exact, except, role, actions, effect }
       const client = await connect(flags, terminal)
-      const made = await givingRights(flags, (query) => client.call('POST /grants', { query, body: draft }))
+      const made = await givingRights(flags, (query) =>
+        client.call('POST /grants', { query, body: draft }).catch(explainUnknownExceptions),
+      )
       const covered = writtenPath(made.path ?? '', made.is_exact === true)
       if (/[^/]\*$/.test(covered)) terminal.err.write(`It covers all paths that begin with ${covered.slice(0, -1)}\n`)
       if (user === 'anonymous' && flags.deny) terminal.err.write(`${ANONYMOUS_DENY}\n`)
       print(terminal, flags, made, () => `Created ${made.id}`)
     })
+}
+
+/** An older primary refuses the field `except` like any other that it does not know. */
+function explainUnknownExceptions(error: unknown): never {
+  if (!(error instanceof RegistryError && error.message.includes('Unrecognized key: "except"'))) throw error
+  const sentence =
+    'The primary is older than this command, and must be upgraded: it does not know exceptions in grants. No grant was created'
+  throw new RegistryError('missing', sentence, { code: PRIMARY_TOO_OLD })
 }
 
 interface ExplainFlags extends ClientFlags {

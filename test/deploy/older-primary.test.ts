@@ -14,6 +14,7 @@ const REPLIES: Record<string, unknown> = {
   'GET /api/v1/protection': { items: [], next: null },
   'POST /api/v1/configuration/apply': { changes: [], unchanged: 1, notes: [], problems: [] },
 }
+const UNKNOWN_FIELD = { detail: 'The body is not right. Unrecognized key: "except"', code: 'body_invalid' }
 
 describe('a primary of the previous release with a repository at its root', () => {
   const stored: string[] = []
@@ -22,6 +23,7 @@ describe('a primary of the previous release with a repository at its root', () =
     const known = REPLIES[`${request.method} ${path}`]
     request.resume()
     if (known) return void response.end(JSON.stringify(known))
+    if (path === '/api/v1/grants') return void response.writeHead(400).end(JSON.stringify(UNKNOWN_FIELD))
     if (request.method === 'POST') stored.push(path)
     response.statusCode = request.method === 'POST' ? 201 : 404
     response.end(JSON.stringify({ detail: `There is no ${path.slice(1)} in files`, code: 'missing' }))
@@ -41,6 +43,11 @@ describe('a primary of the previous release with a repository at its root', () =
 
   it('a new command says that the primary is older, and not that a repository lacks a file', async () => {
     assert.match((await run(['node', 'sites'])).err, /The primary is older than this command/)
+  })
+
+  it('a grant with exceptions is refused with the advice to upgrade the primary', async () => {
+    const { err } = await run('grant create files --user ann --role reader --except secret'.split(' '))
+    assert.match(err, /must be upgraded: it does not know exceptions in grants/)
   })
 
   it('cairn apply reaches an older primary without storing its files in the repository at the root', async () => {
