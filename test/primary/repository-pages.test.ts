@@ -213,6 +213,6 @@ describe('the pages about repositories', () => {
   })
 
   it('the space of a repository is shown against its quota', async () => {
-    assert.match(await words('/browse/images/space'), /of 1\.0 MiB; [\d.]+ KiB left .*Deleting it frees/)
+    assert.match(await words('/browse/images/space'), /of 1\.0 MiB; [\d.]+ KiB left .*Removing it frees/)
   })
 })

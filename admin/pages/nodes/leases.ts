@@ -14,7 +14,7 @@ const list = listPage(leaseResource, {
   purpose: 'With a lease, one node can publish certain packages while it is cut off.',
   cells: {
     ID: null,
-    Repository: ({ repository }) => repository ?? 'deleted',
+    Repository: ({ repository }) => repository ?? 'removed',
     Node: ({ node, node_name }) => html`<a href="${adminPath`/nodes/${node}`}">${node_name ?? node}</a>`,
     Names: ({ names }) => html`<code>${names.join(' ')}</code>`,
     Status: ({ status }) => html`<span class="state ${STATES[status] ?? ''}">${status}</span>`,

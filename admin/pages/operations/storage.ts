@@ -61,7 +61,7 @@ const repositories: AdminPage = {
         registrySizeCard(history, nowMs),
         downloadCard([{ name: 'Downloads', values: history.days.map(({ downloads }) => downloads) }], nowMs),
       )
-    const columns = [...['Size', 'Quota', 'Freed if deleted', 'Growth in 30 days'].map(numbers), 'Last download']
+    const columns = [...['Size', 'Quota', 'Freed if removed', 'Growth in 30 days'].map(numbers), 'Last download']
     return {
       title: 'Storage',
       content: html`${diskPanels(disk, nowMs)}

@@ -30,7 +30,7 @@ export const blockPages: readonly AdminPage[] = [
           required: true,
           value: `Contains the malware ${advisory}`,
         }),
-        html`<p class="note">Each block becomes a rule of the registry, which applies in every repository of its format. Nothing is deleted.</p>`,
+        html`<p class="note">Each block becomes a rule of the registry, which applies in every repository of its format. Nothing is removed.</p>`,
       ])
       return { title, content: html`<div class="stopping">${form}</div>` }
     },

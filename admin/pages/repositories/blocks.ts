@@ -54,7 +54,7 @@ export function blockEffect(form: URLSearchParams): Content {
   const { reason, ...what } = blockOf(form)
   if (Object.values(what).every((value) => value === undefined)) return ''
   if (form.has('only_reports')) return 'Nothing will be refused.'
-  return `Nobody will get ${blockedInWords(what)}. Nothing is deleted.${reason === '' ? '' : ` Clients are told: ${reason}`}`
+  return `Nobody will get ${blockedInWords(what)}. Nothing is removed.${reason === '' ? '' : ` Clients are told: ${reason}`}`
 }
 
 export async function block({ rest, params, form }: FormSubmission): Promise<FormResult> {

@@ -1,4 +1,4 @@
-/** The size and the downloads of a repository over time, the space that its packages and versions occupy, and what their deletion would free. */
+/** The size and the downloads of a repository over time, the space that its packages and versions occupy, and what their removal would free. */
 
 import { projectShape } from '../../../protocol/rest/shapes/projects.js'
 import { statisticsShape } from '../../../protocol/rest/shapes/statistics.js'
@@ -23,8 +23,8 @@ const PACKAGE_ORDERS: [order: string, title: string][] = [
   ['largest', 'Largest'],
   ['least_used', 'Longest unused'],
 ]
-const FREES = numbers('Deleting it frees')
-const SHARED = html`<p class="note">Equal files are stored once, so deleting something can free less than its size.</p>`
+const FREES = numbers('Removing it frees')
+const SHARED = html`<p class="note">Equal files are stored once, so removing something can free less than its size.</p>`
 const PER_PAGE = '100'
 /** Few, because the space that each version would free is computed for the page. */
 const VERSIONS_PER_PAGE = '50'
