@@ -42,6 +42,7 @@ export function projectSections(metadata: Metadata): ConfigurationSection[] {
           }
         return undefined
       },
+      givesAccess: (project) => members.parse(project.members).length > 0,
       page: '/admin/projects/{key}',
     },
     {

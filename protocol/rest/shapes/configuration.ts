@@ -55,13 +55,10 @@ export const configurationResult = z
   .object({
     changes: z.array(changeShape).meta({ description: 'With problems: the changes that were made before those' }),
     unchanged: z.int(),
-    left_over: z
-      .int()
-      .optional()
-      .meta({
-        description:
-          'Grants, accounts and trust rules that the files have dropped and cannot prune. The notes name them',
-      }),
+    left_over: z.int().optional().meta({
+      description:
+        'Grants, accounts, projects and trust rules that the files have dropped and cannot prune. The notes name them',
+    }),
     notes: z.array(z.string()).meta({ description: 'What was kept or skipped, and why' }),
     problems: z.array(problemShape),
   })

@@ -85,6 +85,18 @@ describe('cairn apply beside other files and changes by hand', () => {
     assert.match(await dryRun('wide.yaml'), /^8 The grant to user wide on shelf .*by hand.*1 left over/s)
   })
 
+  it('a project that the file has not adopted is left over as long as it has members', async () => {
+    await post('/users', { username: 'member' })
+    await post('/projects', { key: 'found' })
+    const head = 'owner: project\nprune: true\n'
+    await site.apply('project.yaml', `${head}projects: [{key: found, members: [{user: member, role: developer}]}]`)
+    await site.apply('project.yaml', head)
+    assert.match(await dryRun('project.yaml'), /^8 The project found .*1 left over/s)
+
+    await site.api('DELETE', '/api/v1/projects/found/users/member')
+    assert.match(await dryRun('project.yaml'), /^0 /)
+  })
+
   it('a grant that is left over moves to the next file that describes it', async () => {
     await post('/users', { username: 'mover' })
     await post('/grants', { user: 'mover', repository: 'shelf', role: 'reader' })
