@@ -51,6 +51,7 @@ export interface GivenParts extends ProcessParts, Omit<OpenStorageParts, 'clock'
   outside: UpstreamClientOptions
   /** See `PrimaryProgram`. */
   passwordCost: number | undefined
+  showPassword: ((password: string) => void) | undefined
 }
 
 export const FEATURES = new PrimaryFeatures<GivenParts>()

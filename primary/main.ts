@@ -30,7 +30,7 @@ export async function startPrimary(settings: PrimarySettings, program: PrimaryPr
 
 async function compose(
   settings: PrimarySettings,
-  { root, version, passwordCost, clocks }: PrimaryProgram,
+  { root, version, passwordCost, showPassword, clocks }: PrimaryProgram,
   log: Logger,
   life: Lifetime,
   role?: ActiveRole,
@@ -62,6 +62,7 @@ async function compose(
     formats,
     outside,
     passwordCost,
+    showPassword,
   })
   const { storage, fleet } = parts
   const interfaces = await openInterfaces(parts)
@@ -101,7 +102,6 @@ async function compose(
   log.info({ port: clients.port, fleetPort: nodes.port, fleet, ...chosen }, 'primary is ready')
   return {
     url: clients.url,
-    adminPassword: parts.adminPassword,
     drain: () => drainPorts(clients, nodes),
     idle: () => life.idle(),
     close: () => life.close(),

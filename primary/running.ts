@@ -13,13 +13,13 @@ export interface PrimaryProgram {
   logTo?: DestinationStream
   /** scrypt's N for new password hashes. Only tests lower it: the program `cairn` has no setting for it. */
   passwordCost?: number
+  /** Is given the administrator's generated password as soon as the account exists, since the rest of the start can still fail. */
+  showPassword?: (password: string) => void
   /** Default: those of the machine. */
   clocks?: MachineClocks
 }
 
 export interface PrimaryRunning extends RunningPart {
-  /** Set if it was generated at this start: to be shown once. */
-  adminPassword: string | undefined
   /** Waits until `count` nodes are connected, or the time is up. Returns how many are. */
   listening(count: number, timeoutMs: number): Promise<number>
   /** Asks the nodes for blobs that records name and the content store lacks. */

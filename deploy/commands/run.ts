@@ -59,17 +59,17 @@ export function primaryCommand(terminal: Terminal): Command {
     const { values } = await settingsFor('primary', typedSettings({ ...flags }), terminal)
     await loadFormats(values)
     const settings = primarySettings(values)
+    const showPassword = (password: string) =>
+      terminal.err.write(`The password of the user admin is ${password} (shown this once)\n`)
     await runPart(
       'primary',
       values,
       async () => {
         await requireFreePorts(portsOf(settings))
         const { startPrimary } = await import('../../primary/main.js')
-        return await startPrimary(settings, { root: packageRoot(), version: programVersion() })
+        return await startPrimary(settings, { root: packageRoot(), version: programVersion(), showPassword })
       },
-      ({ url, adminPassword }) => {
-        if (adminPassword !== undefined)
-          terminal.err.write(`The password of the user admin is ${adminPassword} (shown this once)\n`)
+      ({ url }) => {
         if (terminal.watched) terminal.err.write(`The primary is ready at ${url}\n`)
       },
     )

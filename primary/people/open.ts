@@ -53,8 +53,6 @@ export interface AccessControl {
   exchange: WorkloadExchange
   /** Identifies the sender of a request by its Authorization header alone. */
   signedIn: (request: HttpRequest) => Principal | Promise<Principal>
-  /** Set if it was generated at this start. */
-  adminPassword: string | undefined
 }
 
 export interface AccessControlParts {
@@ -64,13 +62,14 @@ export interface AccessControlParts {
   outside: UpstreamClientOptions
   /** scrypt's N for new password hashes. undefined: the default. */
   passwordCost: number | undefined
+  showPassword: ((password: string) => void) | undefined
   log: Logger
   life: Lifetime
 }
 
 export async function openAccessControl(
   settings: PrimarySettings,
-  { storage, declared, outside, passwordCost, log, life }: AccessControlParts,
+  { storage, declared, outside, passwordCost, showPassword, log, life }: AccessControlParts,
 ): Promise<AccessControl> {
   const { pool, ledger, state, keysDir, sealingKey, clock } = storage
   const audit = auditTrail(settings, storage, log, life)
@@ -99,7 +98,8 @@ export async function openAccessControl(
     uses: accounts.lastUses.pending,
     formats,
   })
-  const adminPassword = await accounts.createFirstAdministrator(settings.adminPassword)
+  const generated = await accounts.createFirstAdministrator(settings.adminPassword)
+  if (generated !== undefined) showPassword?.(generated)
   await writeLocalToken(settings.data, accounts, state)
   life.regularly(() => accounts.lastUses.flush(), USES_FLUSH_MS, 'the last uses of tokens were not written')
   life.regularly(
@@ -192,7 +192,6 @@ export async function openAccessControl(
     trustRules,
     exchange,
     signedIn,
-    adminPassword,
   }
 }
 

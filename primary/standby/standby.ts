@@ -115,7 +115,6 @@ export async function standBy(
   log.info({ port: clients.url, active: election.active?.address ?? address }, 'one of several primaries is ready')
   return {
     url: clients.url,
-    adminPassword: terms.running?.adminPassword,
     drain: () => drainPorts(clients, nodes),
     idle: async () => terms.running?.idle(),
     close: () => life.close(),

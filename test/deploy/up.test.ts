@@ -48,9 +48,12 @@ after(async () => {
 })
 
 function up(...more: string[]): Started {
-  const args = [PROGRAM, 'up', '--nodes', '1', '--port', String(port), '--data', join(dir, 'data'), '--json', ...more]
+  return cairn('up', '--nodes', '1', '--port', String(port), '--data', join(dir, 'data'), '--json', ...more)
+}
+
+function cairn(...args: string[]): Started {
   const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('CAIRN_'))
-  const child = spawn(process.execPath, args, {
+  const child = spawn(process.execPath, [PROGRAM, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: Object.fromEntries(environment),
   })
@@ -226,4 +229,11 @@ it('a second Ctrl-C ends everything at once, even a part that hangs', async () =
   })
   assert.equal(await started.ended, 0)
   await until(async () => welcome.parts.every(({ pid }) => !isAlive(pid)))
+})
+
+it('a primary by itself shows the password even if its first start fails afterwards', async () => {
+  const ports = ['--port', String(port), '--fleet-port', String(port)]
+  const started = cairn('primary', '--data', join(dir, 'alone'), ...ports)
+  assert.notEqual(await started.ended, 0)
+  assert.match(started.said(), /^The password of the user admin is \S{16,} \(shown this once\)$/m)
 })
