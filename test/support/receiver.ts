@@ -1,6 +1,7 @@
 /** A server on this machine that receives webhooks. A test says how it answers, and sees what arrived. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text as readText } from 'node:stream/consumers'
 
 export interface ReceivedEvent {
   path: string
@@ -22,8 +23,9 @@ export interface Receiver {
 
 export async function openReceiver(): Promise<Receiver> {
   const server = createServer(async (request, response) => {
-    let text = ''
-    for await (const chunk of request.setEncoding('utf8')) text += chunk
+    // A primary that stops breaks off its delivery.
+    const text = await readText(request).catch(() => undefined)
+    if (text === undefined) return
     const got = { path: request.url ?? '', headers: request.headers, text, event: JSON.parse(text || '{}') }
     receiver.received.push(got)
     receiver.answer(response, got)

@@ -41,11 +41,13 @@ export async function productServer(
     return value instanceof Response ? value : value instanceof Uint8Array ? new Response(value) : Response.json(value)
   }
   return scriptedUpstream((request, response) => {
-    void respond(request).then(async (reply) =>
+    const sent = respond(request).then(async (reply) =>
       response
         .writeHead(reply.status, { ...Object.fromEntries(reply.headers), ...headers })
         .end(Buffer.from(await reply.arrayBuffer())),
     )
+    // An import that is interrupted breaks off its requests.
+    void sent.catch((error) => request.readableAborted || Promise.reject(error))
   })
 }
 
