@@ -59,9 +59,9 @@ export async function putZip(call: ModuleFileCall): Promise<Reply> {
   })
 }
 
-/** Whether the request came to the address that `jf go-publish` uses. */
-function isFromJf({ base }: ModuleFileCall): boolean {
-  return base.includes('/artifactory/api/')
+/** `jf go-publish` appends this property to each path. */
+function isFromJf({ request }: ModuleFileCall): boolean {
+  return request.path.includes(';go.version=')
 }
 
 /** `jf` names the outputs of a build by their SHA-1. */
