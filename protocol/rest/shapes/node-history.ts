@@ -85,11 +85,9 @@ export const siteShape = z
     region: z.string().nullable(),
     nodes: z.number(),
     online: z.number(),
-    troubles: z
-      .array(z.string())
-      .meta({
-        description: 'A sentence for each node that needs attention now, or else one if many requests have failed',
-      }),
+    troubles: z.array(z.string()).meta({
+      description: 'A sentence for each node that needs attention now, or else one if many requests have failed',
+    }),
     slowness,
     outages: about('Outages of its nodes in the period, except those in which the primary was away'),
     outage_seconds: about('Their length within the period, added up'),
