@@ -54,15 +54,16 @@ describe('a network with IPv6 only', { skip: machinesMissing() }, () => {
       `curl -H 'Authorization: Bearer ${token}' ${A}/api/v1/repositories ${B}/api/v1/repositories | grep -o '"key":"js"' | wc -l`,
       '2',
     )
+    // The node is named, since noise decides which machine of one network is the nearest.
     const said = await on(
       laptop,
       `export CAIRN_TOKEN=${token} npm_config_update_notifier=false npm_config_audit=false
-       cairn connect --url http://[2001:db8::1]:8080 --client npm --repository js --yes >&2
+       cairn connect --url http://[2001:db8::1]:8080 --node a --client npm --repository js --yes >&2
        mkdir hello app; cd hello; echo '{"name":"hello","version":"1.0.0"}' >package.json
        registry=$(npm config get registry); npm publish "--\${registry#http:}:_authToken=$CAIRN_TOKEN" >&2
        cd ../app; npm install hello >&2; cat package-lock.json`,
     )
-    assert.match(said, /"resolved": "http:\/\/[ab]\.example:8081\/repository\/js\/hello/)
+    assert.match(said, /"resolved": "http:\/\/a\.example:8081\/repository\/js\/hello/)
   })
 
   it('the doctor says that a node with IPv6 switched off has no family in common with the others', async () => {
