@@ -98,7 +98,6 @@ async function readGenerated(dir: string): Promise<GeneratedCompany | undefined>
 async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes): Promise<GeneratedCompany> {
   await mkdir(dir, { recursive: true })
   const empty = await startCairn(rig, { nodes: 0, dir: join(dir, 'data') })
-  await removeMirrors(empty)
   await empty.process.stop()
   say(`generating ${sizes.versions.toLocaleString('en-US')} versions`)
   const plan = planCompany(sizes)
@@ -114,17 +113,6 @@ async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes)
   const generated = { sizes, password: empty.password }
   await writeFile(join(dir, 'company.json'), JSON.stringify(generated), { mode: 0o600 })
   return generated
-}
-
-/** `cairn up` has made repositories for this machine's upstreams. No request of a bench may leave the machine through them. */
-async function removeMirrors({ primary, rest }: Cairn): Promise<void> {
-  for (const type of ['virtual', 'remote']) {
-    const { body } = await get(`${primary}/api/v1/repositories?repo_type=${type}`, {
-      authorization: rest.authorization,
-    })
-    for (const { key } of (JSON.parse(body.toString('utf8')) as { items: { key: string }[] }).items)
-      await rest.send('DELETE', `/api/v1/repositories/${key}`, new Uint8Array())
-  }
 }
 
 /** Waits until the node and the primary's followers have taken in the whole log. */

@@ -70,7 +70,7 @@ async function site(rig: Rig, options: CairnOptions): Promise<CairnSite> {
 /** Returns when every part answers /ready. */
 export async function up(rig: Rig, { dir, port, nodes, primary, edges, env }: CairnSite): Promise<RigProcess> {
   rig.onClose(() => killFamily(dir))
-  const args = [PROGRAM, 'up', '--nodes', String(nodes), '--port', String(port), '--data', dir]
+  const args = [PROGRAM, 'up', '--no-mirrors', '--nodes', String(nodes), '--port', String(port), '--data', dir]
   const child = await start(rig, process.execPath, args, { env })
   await untilReady(
     child,

@@ -23,9 +23,10 @@ export function upCommand(terminal: Terminal): Command {
   const command = new Command('up')
     .description('run a primary with nodes on this machine, until Ctrl-C')
     .option('--nodes <count>', 'number of nodes', wholeNumber(0, MAX_NODES), DEFAULT_NODES)
+    .option('--no-mirrors', 'create no repositories for the registries that the clients of this machine use')
     .option('--json', 'print JSON')
   return addSettings(command, 'up', ['data', 'host', 'port']).action(
-    async (flags: { nodes: number; json?: boolean }) => {
+    async (flags: { nodes: number; mirrors: boolean; json?: boolean }) => {
       const options = typedSettings({ ...flags })
       const { values } = await settingsFor('up', options, terminal)
       await loadFormats(values)
@@ -36,7 +37,7 @@ export function upCommand(terminal: Terminal): Command {
         import('../up/machine-upstreams.js'),
       ])
       const { environment, home } = terminal
-      const upstreams = await machineUpstreams(environment, home)
+      const upstreams = flags.mirrors ? await machineUpstreams(environment, home) : []
       const allowed = await privateAddresses(upstreams)
       if (values.upstreamAllow.length === 0 && allowed.length > 0) options.upstreamAllow = allowed.join(',')
       await up({
