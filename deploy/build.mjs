@@ -24,7 +24,7 @@ const PROGRAMS = {
   'program/format': 'deploy/format-modules/format.ts',
   'program/scrypt-worker': 'primary/people/accounts/scrypt-worker.ts',
   'program/plugin-worker': 'primary/integrations/plugins/sandbox/plugin-worker.ts',
-  'program/job-thread': 'primary/backups/job-thread.ts',
+  'program/worker-process': 'deploy/worker-process.ts',
   'program/sealing-thread': 'primary/backups/sealing-thread.ts',
   'program/unpacking-worker': 'protocol/runtime/unpacking-worker.ts',
   'program/hashing-worker': 'protocol/stores/blobs/hashing-worker.ts',

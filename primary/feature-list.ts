@@ -9,6 +9,7 @@ import type { ApiEndpoint } from '../protocol/rest/api/endpoint.js'
 import type { GuardRow, InboxItem } from '../protocol/rest/shapes/protection.js'
 import { DeclaredState } from './database/declared-state.js'
 import type { EndpointMaker, Feature, FeatureConfiguration, ProtectionQuestion } from './feature.js'
+import type { AnyWorkerTask } from './jobs/workers/task.js'
 
 /** The parts that any of the functions takes. */
 type PartsOf<Maker> = [Maker] extends [(parts: infer Parts) => unknown] ? Parts : never
@@ -33,6 +34,10 @@ export class PrimaryFeatures<Given extends object, Parts extends Given = Given, 
 
   declaredState(): DeclaredState {
     return new DeclaredState(this.entries.flatMap(({ state }) => state ?? []))
+  }
+
+  tasks(): AnyWorkerTask[] {
+    return this.entries.flatMap(({ tasks = [] }) => tasks)
   }
 
   endpoints(parts: PartsOf<Maker>): EndpointsOf<Maker>[] {

@@ -18,6 +18,7 @@ import type { Lifetime } from '../protocol/runtime/lifetime.js'
 import type { DeclaredState } from './database/declared-state.js'
 import type { FeatureState } from './database/feature-state.js'
 import type { PrimaryClock } from './database/log/clock.js'
+import type { AnyWorkerTask } from './jobs/workers/task.js'
 
 /** The parts that exist before any feature is opened. */
 export interface ProcessParts {
@@ -69,6 +70,8 @@ export interface FeatureConfiguration<Parts> {
 export interface Feature<Needs, Own, Maker, Configured = unknown> extends FeatureEntry<Needs, Own, DoctorVisit> {
   endpoints?: readonly Maker[]
   state?: FeatureState
+  /** The work that the feature hands to workers. */
+  tasks?: readonly AnyWorkerTask[]
   /** Loads the feature's sections of `cairn apply`. */
   configuration?: () => Promise<FeatureConfiguration<Configured>>
   /** Checks for a primary that does not run. They try what its start tries, and change nothing. */

@@ -17,6 +17,8 @@ import { messagesFeature } from './integrations/messages/feature.js'
 import { pluginsFeature } from './integrations/plugins/feature.js'
 import { webhooksFeature } from './integrations/webhooks/feature.js'
 import { jobsFeature } from './jobs/feature.js'
+import type { StartWorker } from './jobs/workers/child.js'
+import { workersFeature } from './jobs/workers/feature.js'
 import { admissionFeature } from './packages/admission/feature.js'
 import { browsingFeature } from './packages/feature.js'
 import { repositoriesFeature } from './packages/repositories/feature.js'
@@ -50,12 +52,14 @@ export interface GivenParts extends ProcessParts, Omit<OpenStorageParts, 'clock'
   /** How other machines are reached. */
   outside: UpstreamClientOptions
   /** See `PrimaryProgram`. */
+  startWorker: StartWorker
   passwordCost: number | undefined
   showPassword: ((password: string) => void) | undefined
 }
 
 export const FEATURES = new PrimaryFeatures<GivenParts>()
   .add(storageFeature)
+  .add(workersFeature)
   .add(jobsFeature)
   .add(contentFeature)
   .add(logFeature)

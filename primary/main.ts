@@ -18,6 +18,7 @@ import { upstreamOptions } from './packages/upstream/options.js'
 import type { PrimaryProgram, PrimaryRunning } from './running.js'
 import { observeRole } from './standby/role-metric.js'
 import { type ActiveRole, standBy } from './standby/standby.js'
+import { workerInProcess } from './worker.js'
 
 export async function startPrimary(settings: PrimarySettings, program: PrimaryProgram): Promise<PrimaryRunning> {
   const log = logger('primary', settings.logLevel, keepingWarnings(settings.data, program.logTo))
@@ -30,7 +31,7 @@ export async function startPrimary(settings: PrimarySettings, program: PrimaryPr
 
 async function compose(
   settings: PrimarySettings,
-  { root, version, passwordCost, showPassword, clocks }: PrimaryProgram,
+  { root, version, passwordCost, showPassword, clocks, startWorker = workerInProcess }: PrimaryProgram,
   log: Logger,
   life: Lifetime,
   role?: ActiveRole,
@@ -61,6 +62,7 @@ async function compose(
     tracing,
     formats,
     outside,
+    startWorker,
     passwordCost,
     showPassword,
   })

@@ -4,6 +4,7 @@ import type { DestinationStream } from '../protocol/process/observe/log.js'
 import type { RunningPart } from '../protocol/process/settings.js'
 import type { BlobRecovery } from './backups/rescue/missing.js'
 import type { MachineClocks } from './database/log/clock.js'
+import type { StartWorker } from './jobs/workers/child.js'
 
 export interface PrimaryProgram {
   /** The package's folder, which holds the migrations. */
@@ -15,6 +16,8 @@ export interface PrimaryProgram {
   passwordCost?: number
   /** Is given the administrator's generated password as soon as the account exists, since the rest of the start can still fail. */
   showPassword?: (password: string) => void
+  /** Starts the primary's own worker. Default: within this process. */
+  startWorker?: StartWorker
   /** Default: those of the machine. */
   clocks?: MachineClocks
 }

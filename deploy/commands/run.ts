@@ -68,7 +68,9 @@ export function primaryCommand(terminal: Terminal): Command {
       async () => {
         await requireFreePorts(portsOf(settings))
         const { startPrimary } = await import('../../primary/main.js')
-        return await startPrimary(settings, { root: packageRoot(), version: programVersion(), showPassword })
+        const { workerProcesses } = await import('../workers.js')
+        const program = { root: packageRoot(), version: programVersion(), startWorker: workerProcesses(values) }
+        return await startPrimary(settings, { ...program, showPassword })
       },
       ({ url }) => {
         if (terminal.watched) terminal.err.write(`The primary is ready at ${url}\n`)

@@ -142,6 +142,12 @@ export const SETTINGS = {
   garbageRate: setting(kinds.positive, PRIMARY, '500', {
     help: 'Most files per second that garbage collection deletes',
   }),
+  workerMemory: setting(kinds.bytes, PRIMARY, '1GiB', {
+    help: 'Most memory for the objects of a worker; one that needs more is replaced, and its work is repeated',
+  }),
+  workerPatienceSeconds: setting(kinds.positive, PRIMARY, '60', {
+    help: 'How long a worker may be silent before it is replaced',
+  }),
   storage: optional(kinds.storage, PRIMARY, 'disk, below data', {
     help: 'Where a new primary keeps files: disk, or a bucket s3://bucket/prefix',
   }),

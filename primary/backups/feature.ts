@@ -14,6 +14,7 @@ import { backupsOfMachine } from './settings/saved.js'
 import { backupSettingsEndpoints } from './settings/settings.endpoints.js'
 import { BackupSetup, type BackupSetupParts } from './settings/setup.js'
 import { StorageChecks } from './storage-check.js'
+import { vaultTask } from './vault-task.js'
 
 const WATCH_MS = 600_000
 const UNREADABLE = 'the place with the backups cannot be read'
@@ -46,6 +47,7 @@ async function open(
 export const backupsFeature = feature({
   open,
   endpoints: [backupEndpoints, backupSettingsEndpoints],
+  tasks: [vaultTask],
   configuration: () => import('./configuration.js'),
   observe: ({ backups }, metrics) => {
     metrics.gauge(

@@ -5,19 +5,20 @@ import { reasonOf } from '../../protocol/process/doctor/examine.js'
 import type { BackupSettings, PrimarySettings } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { someOf } from '../../protocol/runtime/some-of.js'
-import type { DeclaredState } from '../database/declared-state.js'
 import { connectionUrlOf } from '../database/postgres/pool.js'
 import { jobKind, type RunningJob } from '../jobs/job.js'
 import type { Jobs } from '../jobs/jobs.js'
+import { runForJob } from '../jobs/workers/job-task.js'
+import type { Workers } from '../jobs/workers/workers.js'
 import type { PrimaryStorage } from '../storage/open.js'
 import { lostIn } from './contents/manifest.js'
 import { discardDamaged } from './discard.js'
-import { inThread, type VaultTask } from './in-thread.js'
 import { openPlace } from './settings/open-place.js'
 import { timeOf, type Vault, type VaultBackup } from './vault.js'
+import { type VaultReports, type VaultWork, vaultTask } from './vault-task.js'
 
 export interface VaultJobsParts {
-  declared: DeclaredState
+  workers: Pick<Workers, 'run'>
   storage: Pick<PrimaryStorage, 'pool' | 'clock'>
   jobs: Jobs
   version: string
@@ -164,7 +165,7 @@ export class BackupWatch {
 export function defineVaultJobs(
   settings: PrimarySettings,
   watch: BackupWatch,
-  { storage, declared, jobs, version, nowMs }: VaultJobsParts,
+  { storage, workers, jobs, version, nowMs }: VaultJobsParts,
 ): void {
   if (!watch.isOn) {
     for (const kind of [BACKUP, 'backup-prune', 'backup-verify', 'repository-restore']) jobs.explain(kind, NO_PLACE)
@@ -172,13 +173,10 @@ export function defineVaultJobs(
     return
   }
   const database = connectionUrlOf(storage.pool)
-  const run = <T extends VaultTask>(vault: Vault, task: T, job: RunningJob) =>
-    inThread(vault, task, {
-      declared,
-      database,
-      signal: job.signal,
-      onProgress: (done, unit) => job.progress({ done, unit }),
-    })
+  const run = async <Work extends VaultWork>({ place, allow, credentials }: Vault, work: Work, job: RunningJob) => {
+    const input = { place, allow, credentials, work }
+    return (await runForJob(workers, vaultTask, { input, job, answers: {} })) as VaultReports[Work['kind']]
+  }
   jobs.define(
     jobKind({
       name: BACKUP,
@@ -188,18 +186,16 @@ export function defineVaultJobs(
       run: ({ full }, job) =>
         watch.use(async (vault, { keep }) => {
           if (full) await discardDamaged(vault, ({ id }) => run(vault, { kind: 'verify', backup: id }, job))
-          const task: VaultTask = {
+          const work: VaultWork = {
             kind: 'add',
             settings: { data: settings.data, storage: { allow: settings.storage.allow } },
             database,
-            derivedTables: declared.derivedTables,
-            placeTables: declared.placeTables,
             version,
             isFull: full,
             reason: job.by === 'schedule' ? 'schedule' : 'request',
             at: new Date(nowMs()),
           }
-          const { damaged, lost, ...report } = await run(vault, task, job)
+          const { damaged, lost, ...report } = await run(vault, work, job)
           await watch.note(vault, report.id)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
           for (const { repository, path } of lost) job.log(`${repository}/${path} is lost here and was left out`)

@@ -12,6 +12,7 @@ import { PackDescriptors } from '../../protocol/stores/packs/descriptors.js'
 import type { PackedPlace } from '../../protocol/stores/packs/folder.js'
 import { HEADER_BYTES, isZeros } from '../../protocol/stores/packs/format.js'
 import { openPool } from '../database/postgres/pool.js'
+import { failureOf } from '../jobs/workers/sent-error.js'
 import { guard } from '../network/guard.js'
 import { DISK } from '../storage/content/place.js'
 import { BlobTable } from '../storage/s3/blob-table.js'
@@ -32,7 +33,6 @@ import type {
   StoredContent,
 } from './sealing.js'
 import { begun, verified } from './streams.js'
-import { failureOf } from './thread-failure.js'
 import { lowerPriority } from './threads.js'
 import { blobPath, Vault } from './vault.js'
 

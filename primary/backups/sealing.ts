@@ -9,11 +9,11 @@ import { isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import type { BucketCredentials } from '../../protocol/process/settings.js'
 import { ParallelQueue } from '../../protocol/runtime/parallel.js'
+import { errorOf, type SentError } from '../jobs/workers/sent-error.js'
 import { DISK } from '../storage/content/place.js'
 import type { RecordedBlob } from './contents/backup-contents.js'
 import type { RowCompression } from './contents/row-compression.js'
 import { type LocatedBlob, PackedPlaces } from './packed-places.js'
-import { errorOf, type ThreadFailure } from './thread-failure.js'
 import { THREAD_LIMITS } from './threads.js'
 import type { AddedRows } from './vault.js'
 
@@ -52,7 +52,7 @@ export type SealingThreadData = SealingSetup & { stop: Int32Array }
 /** `end`: makes everything durable, after which the thread ends. */
 export type SealingOrder = readonly LocatedBlob[] | { rows: Uint8Array<ArrayBuffer> } | 'end'
 export type SealingResult = SealingOutcome[] | AddedRows
-export type SealingAnswer = { result: SealingResult } | { failure: ThreadFailure }
+export type SealingAnswer = { result: SealingResult } | { failure: SentError }
 
 const THREADS = Math.min(4, availableParallelism())
 

@@ -9,8 +9,13 @@ export interface FollowerPlan {
   name: string
   /** The changes of this time are taken in together. */
   gatherMs: number
-  /** Takes in the pages after the stored position. Returns after how many milliseconds it is due again; undefined: after a change. */
-  run: (follower: Follower) => Promise<number | undefined>
+  /**
+   * Takes in the pages after the stored position. Returns after how many milliseconds it is due again; undefined: after a change.
+   * `isAwaited`: somebody has asked for this run, and waits for it.
+   */
+  run: (follower: Follower, isAwaited: boolean) => Promise<number | undefined>
+  /** Comes before each run that nobody waits for, and holds up no other. Such a follower does not run if it has nothing to take in. */
+  prepare?: () => Promise<void>
   onError?: (error: unknown) => void
 }
 
@@ -36,7 +41,7 @@ export class Follower {
     this.#plan = plan
     this.#parts = parts
     this.#loop = new WorkLoop(
-      () => this.#turn.run(() => this.#run()),
+      () => this.#runInBackground(),
       (error) => this.isOpen && parts.onError(error),
     )
   }
@@ -55,26 +60,19 @@ export class Follower {
     return !this.#stop.signal.aborted
   }
 
+  /** Aborted when the follower is closed. */
+  get signal(): AbortSignal {
+    return this.#stop.signal
+  }
+
   /** Notes how far the follower is, if `pages` cannot know. undefined: it is switched off, and so is not behind. */
   isAt(number: number | undefined): void {
     this.#number = number
   }
 
-  /**
-   * The pages from a stored position to the present end of the log. A position of an earlier epoch first yields an empty page, which ends
-   * at the same place in the current epoch. Throws when the follower is closed.
-   */
-  async *pages(stored: Position): AsyncIterable<PageOfChanges> {
-    const { pages } = this.#parts
-    const { head } = pages
-    this.#number = stored.number
-    for (let at = stored; at.epoch !== head.epoch || at.number < head.number; this.#number = at.number) {
-      this.#stop.signal.throwIfAborted()
-      const page = await pages.after(at)
-      if (!page) return
-      yield page
-      at = page.end
-    }
+  /** See `LogPages.from`. Throws when the follower is closed. */
+  pages(stored: Position): AsyncIterable<PageOfChanges> {
+    return this.#parts.pages.from(stored, this)
   }
 
   runNow(): void {
@@ -91,8 +89,7 @@ export class Follower {
   /** Takes in all changes up to now, and rejects if that fails. Costs nothing if there are none. */
   async catchUp(): Promise<void> {
     const { number } = this.#parts.pages.head
-    const isBehind = () => this.#completeAt === undefined || this.#completeAt < number
-    if (isBehind()) await this.inTurn(async (run) => isBehind() && (await run()))
+    if (this.#lacks(number)) await this.inTurn(async (run) => this.#lacks(number) && (await run()))
   }
 
   /** Runs `work` while the follower does nothing else. `work` may call `run` to take in all changes up to that moment. */
@@ -108,16 +105,27 @@ export class Follower {
     await this.#turn.run(async () => undefined)
   }
 
-  /** The loop takes over what this run leaves undone. */
-  async #runOnDemand(): Promise<void> {
-    await this.#run().finally(() => this.#completeAt === undefined && this.runSoon())
+  #lacks(number: number): boolean {
+    return this.#completeAt === undefined || this.#completeAt < number
   }
 
-  async #run(): Promise<number | undefined> {
+  async #runInBackground(): Promise<number | undefined> {
+    const { prepare } = this.#plan
+    if (prepare && !this.#lacks(this.#parts.pages.head.number)) return undefined
+    await prepare?.()
+    return this.#turn.run(() => this.#run(false))
+  }
+
+  /** The loop takes over what this run leaves undone. */
+  async #runOnDemand(): Promise<void> {
+    await this.#run(true).finally(() => this.#completeAt === undefined && this.runSoon())
+  }
+
+  async #run(isAwaited: boolean): Promise<number | undefined> {
     this.#stop.signal.throwIfAborted()
     const { number } = this.#parts.pages.head
     this.#completeAt = undefined
-    const waitMs = await this.#plan.run(this).catch((error: unknown) => {
+    const waitMs = await this.#plan.run(this, isAwaited).catch((error: unknown) => {
       // A follower that cannot even read its position must not seem to be up to date.
       this.#number ??= 0
       throw error

@@ -24,6 +24,12 @@ export interface PageOfChanges {
   end: Position
 }
 
+export interface PageReader {
+  readonly signal: AbortSignal
+  /** Is told the last change that it has taken in. */
+  isAt(number: number): void
+}
+
 interface DecodedPage {
   after: number
   end: number
@@ -57,6 +63,22 @@ export class LogPages {
 
   get head(): Position {
     return this.#parts.metadata.head
+  }
+
+  /**
+   * The pages from a stored position to the present end of the log. A position of an earlier epoch first yields an empty page, which ends
+   * at the same place in the current epoch.
+   */
+  async *from(stored: Position, reader: PageReader): AsyncIterable<PageOfChanges> {
+    const { head } = this
+    reader.isAt(stored.number)
+    for (let at = stored; at.epoch !== head.epoch || at.number < head.number; reader.isAt(at.number)) {
+      reader.signal.throwIfAborted()
+      const page = await this.after(at)
+      if (!page) return
+      yield page
+      at = page.end
+    }
   }
 
   /** The page after a position. That of another epoch is empty, and ends at the same place in this one. undefined: nothing follows. */

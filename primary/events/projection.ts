@@ -20,6 +20,17 @@ export interface Projection<Notes> extends Pick<FollowerPlan, 'name' | 'gatherMs
   update: (progress: ProjectionProgress<Notes>) => Promise<number | undefined>
   /** True while the follower has nothing to keep up to date. It then sends no query. */
   isOff?: (notes: Notes) => boolean
+  /** The same update in a worker (projection-task.ts). It takes the runs that nobody waits for, and long ones. */
+  inWorker?: ProjectionInWorker<Notes>
+}
+
+export interface ProjectionInWorker<Notes> {
+  prepare: () => Promise<void>
+  /** `notes` is undefined if they have not changed. */
+  update: (
+    stored: StoredProgress<Notes>,
+    follower: Follower,
+  ) => Promise<{ waitMs: number | undefined; notes: Notes | undefined }>
 }
 
 export interface ProjectionProgress<Notes> {
@@ -32,7 +43,7 @@ export interface ProjectionProgress<Notes> {
   save(number: number, more?: { notes?: Notes; write?: (transaction: pg.PoolClient) => Promise<void> }): Promise<void>
 }
 
-interface StoredProgress<Notes> {
+export interface StoredProgress<Notes> {
   number: number
   notes: Notes
 }
@@ -42,17 +53,31 @@ interface ProjectionParts {
   metadata: Pick<Metadata, 'head'>
 }
 
+/** A request that needs no more changes than these takes them in by itself, so that it waits for no worker. */
+const FEW_CHANGES = 1000
+
 export function projectionPlan<Notes>(projection: Projection<Notes>, parts: ProjectionParts): FollowerPlan {
-  const { name, gatherMs } = projection
-  let last: ProjectionProgress<Notes> | undefined
-  const run = async (follower: Follower) => {
-    if (last && projection.isOff?.(last.notes)) return void follower.isAt(undefined)
+  const { name, gatherMs, inWorker } = projection
+  let last: { readonly notes: Notes } | undefined
+  const isOff = (): boolean => last !== undefined && projection.isOff?.(last.notes) === true
+  const run: FollowerPlan['run'] = async (follower, isAwaited) => {
+    if (isOff()) return void follower.isAt(undefined)
     // The position is read for each run, since a commit may have succeeded unnoticed, or have been lost in a failover.
-    last = progressOf(follower, await resume(projection, parts), parts)
-    follower.isAt(last.number)
-    return projection.update(last)
+    const stored = await resume(projection, parts)
+    follower.isAt(stored.number)
+    last = stored
+    if (!inWorker || isOff() || (isAwaited && follower.lag <= FEW_CHANGES)) {
+      const progress = progressOf(follower, stored, parts)
+      last = progress
+      return projection.update(progress)
+    }
+    last = undefined
+    const { waitMs, notes = stored.notes } = await inWorker.update(stored, follower)
+    last = { notes }
+    return waitMs
   }
-  return { name, gatherMs, run }
+  const prepare = async (): Promise<void> => (last === undefined || isOff() ? undefined : inWorker?.prepare())
+  return { name, gatherMs, run, ...(inWorker && { prepare }) }
 }
 
 async function resume<Notes>(
@@ -76,8 +101,8 @@ async function resume<Notes>(
   })
 }
 
-function progressOf<Notes>(
-  follower: Follower,
+export function progressOf<Notes>(
+  follower: Pick<Follower, 'name' | 'isOpen' | 'isAt' | 'pages'>,
   stored: StoredProgress<Notes>,
   { pool, metadata }: ProjectionParts,
 ): ProjectionProgress<Notes> {

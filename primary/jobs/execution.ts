@@ -2,11 +2,13 @@
  * One run of a job. While it runs, the process reports progress and prolongs its claim to the job. If the claim cannot be prolonged in
  * time, another process may have taken the job, so this run ends.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorFields, type Logger } from '../../protocol/process/observe/log.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { JobData, JobKind, JobProgress, JobState, RunningJob } from './job.js'
 import type { JobRecord, JobTable } from './job-table.js'
+import { WORKER_LOST } from './workers/session.js'
 
 export interface ExecutionParts {
   table: JobTable
@@ -20,7 +22,8 @@ const REPORT_MS = 5_000
 const MAX_LINES = 5_000
 const MAX_LINE_CHARACTERS = 1_000
 
-type Outcome = { state: JobState; result?: JobData; error?: string } | { state: 'postponed'; error: string }
+type Outcome =
+  { state: JobState; result?: JobData; error?: string } | { state: 'postponed'; error: string; firstPauseS: number }
 type Interruption = 'cancelled' | 'stopped' | 'lost'
 
 export class Execution implements RunningJob {
@@ -105,7 +108,7 @@ export class Execution implements RunningJob {
     await reporting
     try {
       await this.#report()
-      if (ended.state === 'postponed') await table.postpone(id, runner, { at: this.#now(), error: ended.error })
+      if (ended.state === 'postponed') await table.postpone(id, runner, { at: this.#now(), ...ended })
       else await table.end(id, runner, { at: this.#now(), ...ended })
     } catch (error) {
       // The claim runs out, and the job is run again.
@@ -125,7 +128,7 @@ export class Execution implements RunningJob {
       this.#parts.log.warn({ job: this.id, kind: this.#job.kind, ...errorFields(error) }, 'a job failed')
       if (error instanceof RegistryError && error.kind === 'unavailable') {
         this.log(`Postponed: ${error.message}`)
-        return { state: 'postponed', error: error.message }
+        return { state: 'postponed', error: error.message, firstPauseS: error.code === WORKER_LOST ? 2 : 30 }
       }
       const sentence =
         error instanceof RegistryError ? error.message : 'An unexpected error; the log of the primary says more'

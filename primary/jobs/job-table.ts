@@ -155,14 +155,18 @@ export class JobTable {
   }
 
   /** Puts a job back, to be run again after a pause that grows each time. After several attempts it has failed. */
-  async postpone(id: string, runner: string, { at, error }: { at: string; error: string }): Promise<void> {
+  async postpone(
+    id: string,
+    runner: string,
+    { at, error, firstPauseS }: { at: string; error: string; firstPauseS: number },
+  ): Promise<void> {
     await this.#db.query(
       `update job set losses = losses + 1, runner = null, alive_until = null, error = $4,
          state = case when losses + 1 >= $5 then 'failed' else 'waiting' end,
          ended_at = case when losses + 1 >= $5 then $3::timestamptz end,
-         due_at = $3::timestamptz + interval '30 seconds' * power(2, losses)
+         due_at = $3::timestamptz + interval '1 second' * $6 * power(2, losses)
        where id = $1 and runner = $2 and state = 'running'`,
-      [id, runner, at, error, MAX_INTERRUPTIONS],
+      [id, runner, at, error, MAX_INTERRUPTIONS, firstPauseS],
     )
   }
 

@@ -13,7 +13,6 @@ import type { Tracing } from '../../protocol/process/observe/tracing.js'
 import type { PrimarySettings } from '../../protocol/process/settings.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
-import type { ContentStore } from '../../protocol/stores/blobs/store.js'
 import { MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { DeclaredState } from '../database/declared-state.js'
 import { PrimaryClock } from '../database/log/clock.js'
@@ -63,7 +62,7 @@ export interface PrimaryStorage {
   usage: StoredUsage
   /** Fetches pieces of blobs that are missing or damaged here from the connected nodes. */
   pieceRequests: PieceRequests
-  blobs: ContentStore
+  blobs: OpenedContent['blobs']
   /** The content store together with its possible places: the disk and buckets. */
   content: OpenedContent
   signing: SigningKeys

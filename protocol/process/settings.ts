@@ -87,6 +87,8 @@ export interface PrimarySettings extends PartSettings {
   reverifySeconds: number
   /** Rate at which the disk is read again to find damaged blobs, in bytes per second; 0: never. */
   scrubRate: number
+  /** How long a worker may be silent before its work goes to another one. Default: 60. */
+  workerPatienceSeconds?: number
   /** Number of unreferenced blobs that are deleted per second at most. */
   garbageRate: number
   /** Bytes. */

@@ -25,6 +25,12 @@ export const BACKUP_STEPS = ['backup-pack-written', 'backup-pack-replaced'] as c
 /** Steps at which records in packs are destroyed (protocol/stores/packs/): by deletion, by compaction, and for a downgrade. */
 export const PACK_UPKEEP_STEPS = ['records-erased', 'records-moved', 'pack-cut', 'pack-unpacked'] as const
 
+/** Steps of a task (primary/jobs/workers/), at the primary and in its worker. */
+export const TASK_STEPS = {
+  primary: ['task-sent', 'task-proposal-accepted', 'task-result-received'],
+  worker: ['task-begun', 'task-proposal-answered', 'task-done'],
+} as const
+
 /** The steps between receiving a client's bytes and making them visible to everybody, in order. */
 export const FAILPOINTS = [
   // A small blob takes the first three steps, and a large one the next three.
@@ -47,6 +53,8 @@ export const FAILPOINTS = [
   ...BACKUP_STEPS,
   ...RESTORE_STEPS,
   ...PACK_UPKEEP_STEPS,
+  ...TASK_STEPS.primary,
+  ...TASK_STEPS.worker,
 ] as const
 
 export type Failpoint = (typeof FAILPOINTS)[number]

@@ -18,16 +18,39 @@ const LEAST_REST_MS = 1
 const WINDOW_MS = 50
 const SHARED_AS = 'cairn requests'
 
-const requests = (getEnvironmentData(SHARED_AS) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4))
+/** The requests of this process so far, and the rate of the process that this one works for. All threads share both. */
+const requests = (getEnvironmentData(SHARED_AS) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(8))
+const [COUNT, OTHERS_PER_SECOND] = [0, 1]
 
 /** The HTTP server calls this for every request that arrives. */
 export function countRequest(): void {
-  Atomics.add(requests, 0, 1)
+  Atomics.add(requests, COUNT, 1)
 }
 
-/** Makes jobs in threads that are started from now on, and in their threads, give way to the requests of this one. */
-export function shareRequestCount(): void {
+/** Makes the jobs of this process, and of the threads that it starts from now on, give way to the requests of another process. */
+export function giveWayTo(requestsPerSecond: number): void {
+  Atomics.store(requests, OTHERS_PER_SECOND, requestsPerSecond)
   setEnvironmentData(SHARED_AS, requests)
+}
+
+/** The rate of the requests that this process has answered lately. */
+export class RequestRate {
+  #window: { beganMs: number; count: number }
+  #perSecond = 0
+
+  constructor(nowMs: number) {
+    this.#window = { beganMs: nowMs, count: Atomics.load(requests, COUNT) }
+  }
+
+  perSecond(nowMs: number): number {
+    const { beganMs, count: before } = this.#window
+    if (nowMs - beganMs < WINDOW_MS) return this.#perSecond
+    const count = Atomics.load(requests, COUNT)
+    // The difference is right even after the count has overflowed.
+    this.#perSecond = (((count - before) | 0) * 1000) / (nowMs - beganMs)
+    this.#window = { beganMs: nowMs, count }
+    return this.#perSecond
+  }
 }
 
 export interface RestingClock {
@@ -47,16 +70,15 @@ export const WITHOUT_RESTS: RestingClock = { ...REAL_CLOCK, rest: () => setImmed
 export class GivingWay {
   readonly #signal: AbortSignal | undefined
   readonly #clock: RestingClock
+  readonly #rate: RequestRate
   #sliceBeganMs: number
-  #window: { beganMs: number; count: number }
-  #perSecond = 0
   #owedMs = 0
 
   constructor(signal?: AbortSignal, clock = REAL_CLOCK) {
     this.#signal = signal
     this.#clock = clock
     this.#sliceBeganMs = clock.nowMs()
-    this.#window = { beganMs: this.#sliceBeganMs, count: Atomics.load(requests, 0) }
+    this.#rate = new RequestRate(this.#sliceBeganMs)
   }
 
   /** Whether the slice is over, so that the job should call `pause`. */
@@ -67,7 +89,8 @@ export class GivingWay {
   /** Throws the reason of the signal. */
   async pause(): Promise<void> {
     const nowMs = this.#clock.nowMs()
-    const restPerWork = Math.min(MOST_REST_PER_WORK, this.#requestRate(nowMs) / EVEN_PER_SECOND)
+    const perSecond = this.#rate.perSecond(nowMs) + Atomics.load(requests, OTHERS_PER_SECOND)
+    const restPerWork = Math.min(MOST_REST_PER_WORK, perSecond / EVEN_PER_SECOND)
     this.#owedMs = Math.min(MOST_REST_MS, this.#owedMs + (nowMs - this.#sliceBeganMs) * restPerWork)
     const restMs = this.#owedMs < LEAST_REST_MS ? 0 : Math.floor(this.#owedMs)
     await this.#clock.rest(restMs)
@@ -75,15 +98,5 @@ export class GivingWay {
     this.#sliceBeganMs = this.#clock.nowMs()
     // A rest that took longer than it should shortens the next ones.
     if (restMs > 0) this.#owedMs = Math.max(-MOST_REST_MS, this.#owedMs - (this.#sliceBeganMs - nowMs))
-  }
-
-  #requestRate(nowMs: number): number {
-    const { beganMs, count: before } = this.#window
-    if (nowMs - beganMs < WINDOW_MS) return this.#perSecond
-    const count = Atomics.load(requests, 0)
-    // The difference is right even after the count has overflowed.
-    this.#perSecond = (((count - before) | 0) * 1000) / (nowMs - beganMs)
-    this.#window = { beganMs: nowMs, count }
-    return this.#perSecond
   }
 }

@@ -15,7 +15,7 @@ import { type LogSource, RangeFetch } from '../../node/news/range-fetch.js'
 import { BorrowedRows } from '../../node/replica/borrowed-rows.js'
 import { openAlone } from '../../node/replica/database.js'
 import { Replica } from '../../node/replica/replica.js'
-import { BaselinePublisher as Made } from '../../primary/database/log/baselines.js'
+import { BaselinePublisher as Made, storeBaseline } from '../../primary/database/log/baselines.js'
 import { loadKeys, type PrimaryKeys } from '../../primary/database/log/keys.js'
 import { rangeLog } from '../../primary/database/log/postgres-log.js'
 import { Signer } from '../../primary/database/log/signer.js'
@@ -86,7 +86,7 @@ describe('a node that is far behind', () => {
     await commit(0, COUNT)
     const removed = { package: 'p1', version: '1.1' }
     await ledger.commit({ scope: open.scope, steps: [{ kind: 'remove', ...removed }], by: 'x' })
-    made = new Made({ pool: database.pool, blobs, signing, metadata: state, dir, least: 100 })
+    made = new Made({ store: () => storeBaseline(database.pool, blobs), signing, metadata: state, dir, least: 100 })
     await made.refresh(state.head)
     await commit(COUNT, COUNT + 20)
     const rows = new PostgresRows(database.pool)

@@ -16,7 +16,9 @@ import { Jobs } from '../../primary/jobs/jobs.js'
 import { DownloadWays } from '../../primary/packages/repositories/download-ways.js'
 import { Downloads } from '../../primary/packages/repositories/downloads.js'
 import { upkeep } from '../../primary/packages/repositories/upkeep.js'
+import { deleteExpired } from '../../primary/packages/retention/cached-files.js'
 import { Retentions } from '../../primary/packages/retention/retentions.js'
+import { RetentionRun, type RetentionRunParts } from '../../primary/packages/retention/run.js'
 import { Uses } from '../../primary/packages/retention/uses.js'
 import { FLEET, type Step } from '../../protocol/contract/records/changes.js'
 import type { RepositoryRecord, RetentionRule } from '../../protocol/contract/records/repositories.js'
@@ -131,20 +133,18 @@ describe('retention', () => {
       nodes: async () => nodes as NodeView[],
       nowMs: () => nowMs,
     })
-    retentions = new Retentions({
-      declared: DECLARED,
-      pool,
-      metadata: state,
-      blobs,
+    const stored = { declared: DECLARED, pool, metadata: state, blobs, restoreMs: 30 * DAY_MS, nowMs: () => nowMs }
+    const judging: RetentionRunParts = {
+      ...stored,
+      deleteExpired: (scope, files) => deleteExpired(stored, scope, files),
       formats,
       open: (record) => new HostedRepository(record, state, parts),
       refuses: (_, { version }) => withheld.has(version),
       uses,
       keptIn: (record) => keptIn(record),
-      restoreDays: 30,
-      restoreMs: 30 * DAY_MS,
-      nowMs: () => nowMs,
-    })
+    }
+    const rules = new RetentionRun(judging)
+    retentions = new Retentions({ ...judging, ...stored, restoreDays: 30, applyRules: rules.apply.bind(rules) })
     jobs = new Jobs({ pool, log: { info: () => undefined, warn: () => undefined }, nowMs: () => nowMs })
     for (const kind of retentions.jobs()) jobs.define(kind)
     jobs.start()

@@ -77,6 +77,7 @@ it('the check of all files goes on where it was interrupted, and fails if files 
       storage,
       keeps: () => false,
       jobs,
+      workers: { run: () => assert.fail('No garbage is collected here') },
     })
     jobs.start()
     return jobs

@@ -20,7 +20,16 @@ process.send?.({ url: running.url })
 // Imported only where it is needed: half of a start is loading what it runs.
 async function primary(): Promise<RunningPart> {
   const { startPrimary } = await import('../../primary/main.js')
-  return startPrimary(JSON.parse(settings) as PrimarySettings, { root: packageRoot(), version: VERSION })
+  const { workerProcesses } = await import('../../deploy/workers.js')
+  const given = JSON.parse(settings) as PrimarySettings & { workerMemory?: number }
+  const start = workerProcesses({ formats: [], workerMemory: given.workerMemory ?? 1024 ** 3 })
+  const startWorker: typeof start = (setup) => {
+    const line = start(setup)
+    // A failpoint ends the first worker, and not each of its successors.
+    delete process.env.CAIRN_FAILPOINT
+    return line
+  }
+  return startPrimary(given, { root: packageRoot(), version: VERSION, startWorker })
 }
 
 async function node(): Promise<RunningPart> {

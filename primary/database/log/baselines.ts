@@ -3,6 +3,7 @@
  * when the log is long enough, each further one when it has grown by a quarter, so that a change is written into a few baselines at most.
  * Their blobs are in the content store.
  */
+
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
@@ -23,20 +24,29 @@ import { rowKey, TABLE_NAMES } from '../../../protocol/contract/records/rows.js'
 import type { SignedJson } from '../../../protocol/contract/trust/signed.js'
 import { MAX_REPLY_BYTES } from '../../../protocol/contract/wire/borrowed-rows.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
+import { GivingWay } from '../../../protocol/runtime/giving-way.js'
+import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Blobs } from '../../../protocol/stores/blobs/store.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { replaceFile } from './keys.js'
 import type { SigningKeys } from './signing.js'
 
 export interface BaselinePublisherOptions {
-  pool: pg.Pool
-  blobs: Pick<Blobs, 'write'>
+  /** Has a worker call `storeBaseline`. */
+  store: () => Promise<StoredBaseline>
   signing: SigningKeys
   metadata: Pick<Metadata, 'scope'>
   /** Folder for the file that lists the parts of the newest baseline. */
   dir: string
   /** Length of the log at which the first baseline is made. Default 20,000: nodes replay a shorter log within seconds. */
   least?: number
+}
+
+/** A baseline whose blobs are in the content store, and that is not signed yet. */
+export interface StoredBaseline {
+  epoch: number
+  frontier: ReturnType<Frontier['toJSON']>
+  parts: Pick<BaselinePart, 'scope' | 'rows' | 'blob'>[]
 }
 
 type Client = Pick<pg.PoolClient, 'query'>
@@ -105,16 +115,14 @@ export class BaselinePublisher {
 
   /** Makes a new baseline if one is due. `head`: the end of the log. */
   async refresh(head: Position): Promise<void> {
-    const { pool, signing, least = LEAST } = this.#options
+    const { store, signing, least = LEAST } = this.#options
     const { epoch, number = 0 } = this.#made[0]?.part ?? {}
     const startMs = performance.now()
     // A baseline is replaced early if its epoch has ended, its key was replaced, or one of its repositories was removed.
     const isGood =
       epoch === head.epoch && this.#key === signing.publicKeys.newest && (startMs < this.#restsUntilMs || this.#isWhole)
     if (head.number < Math.max(least, isGood ? number * GROWTH : 0)) return
-    const key = signing.publicKeys.newest
-    this.#use(await inOneView(pool, (client) => this.#make(client)))
-    this.#key = key
+    await this.#sign(await store())
     const tookMs = performance.now() - startMs
     this.#restsUntilMs = tookMs < COSTLY_MS ? 0 : startMs + REST_FACTOR * tookMs
     await replaceFile(this.#path, encodeParts(this.#made.map(({ signed }) => signed)).toString('utf8'))
@@ -135,29 +143,47 @@ export class BaselinePublisher {
     return join(this.#options.dir, 'snapshot.json')
   }
 
-  async #make(client: Client): Promise<SignedBaselinePart[]> {
-    const { signing } = this.#options
-    const { epoch, frontier } = await edgeOf(client)
-    const about = { fleet: signing.publicKeys.fleet, epoch, number: frontier.size }
+  /** A part for each of thousands of repositories takes long enough to hold up requests. */
+  async #sign({ epoch, frontier: edge, parts }: StoredBaseline): Promise<void> {
+    const { newest, publicKeys } = this.#options.signing
+    const key = publicKeys.newest
+    const frontier = Frontier.fromJSON(edge)
+    const about = { fleet: publicKeys.fleet, epoch, number: frontier.size }
     const made: SignedBaselinePart[] = []
-    for (const scope of [FLEET, ...(await scopesIn(client))]) {
-      const part = { ...about, scope, ...(await this.#store(client, scope)), ...(scope === FLEET ? { frontier } : {}) }
-      made.push({ part, signed: signPart(part, signing.newest) })
+    for (const stored of parts) {
+      if (pace.isDue) await pace.rest()
+      const part = { ...about, ...stored, ...(stored.scope === FLEET ? { frontier } : {}) }
+      made.push({ part, signed: signPart(part, newest) })
     }
-    return made
+    this.#use(made)
+    this.#key = key
   }
+}
 
-  async #store(client: Client, scope: string): Promise<Pick<BaselinePart, 'rows' | 'blob'>> {
-    let rows = 0
-    const counted = async function* () {
-      for await (const page of rowsOf(client, scope)) {
-        rows += page.length
-        yield page
+/** Writes the rows of the fleet and of each repository into a blob. */
+export function storeBaseline(
+  pool: pg.Pool,
+  blobs: Pick<Blobs, 'write'>,
+  signal?: AbortSignal,
+): Promise<StoredBaseline> {
+  const job = new GivingWay(signal)
+  return inOneView(pool, async (client) => {
+    const { epoch, frontier } = await edgeOf(client)
+    const parts: StoredBaseline['parts'] = []
+    for (const scope of [FLEET, ...(await scopesIn(client))]) {
+      let rows = 0
+      const counted = async function* () {
+        for await (const page of rowsOf(client, scope)) {
+          rows += page.length
+          yield page
+          if (job.isDue) await job.pause()
+        }
       }
+      const blob = await blobs.write(encodeRows(counted()), { limit: Number.MAX_SAFE_INTEGER })
+      parts.push({ scope, rows, blob })
     }
-    const blob = await this.#options.blobs.write(encodeRows(counted()), { limit: Number.MAX_SAFE_INTEGER })
-    return { rows, blob }
-  }
+    return { epoch, frontier: frontier.toJSON(), parts }
+  })
 }
 
 /** The rows of the fleet alone at the end of the log, encoded like the blob of a part. */

@@ -2,19 +2,25 @@
 
 import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import { feature, type ProcessParts } from '../../feature.js'
-import { BaselinePublisher } from './baselines.js'
+import { BaselinePublisher, type BaselinePublisherOptions } from './baselines.js'
 import { confirmClockEndpoint } from './clock.endpoints.js'
 import { checkLeaps, leapSentence } from './clock-checks.js'
 
 const REFRESH_MS = 10_000
 
-async function open(
-  parts: ProcessParts & Omit<ConstructorParameters<typeof BaselinePublisher>[0], 'dir'> & { metadata: MetadataState },
-) {
-  const { settings, pool, blobs, signing, metadata, life } = parts
-  const baselines = new BaselinePublisher({ pool, blobs, signing, metadata, dir: settings.data })
+interface LogFeatureParts extends ProcessParts, Pick<BaselinePublisherOptions, 'signing'> {
+  metadata: MetadataState
+  storeBaseline: BaselinePublisherOptions['store']
+}
+
+async function open({ settings, storeBaseline: store, signing, metadata, life }: LogFeatureParts) {
+  const baselines = new BaselinePublisher({ store, signing, metadata, dir: settings.data })
   await baselines.start()
-  life.regularly(() => baselines.refresh(metadata.head), REFRESH_MS, 'no baseline was made for new nodes')
+  const refresh = (): Promise<void> =>
+    baselines.refresh(metadata.head).catch((error: unknown) => {
+      if (!life.ending.aborted) throw error
+    })
+  life.regularly(refresh, REFRESH_MS, 'no baseline was made for new nodes')
   return { baselines }
 }
 

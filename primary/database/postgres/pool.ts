@@ -25,6 +25,8 @@ export interface PoolOptions {
 export interface PoolAdmission {
   /** The connections' `application_name`, which other processes see. It is set before `admit` runs. */
   readonly name: string
+  /** Behind a pooler the connections get no name, and are used all the same. Default: they are refused there. */
+  readonly mayBePooled?: boolean
   /** Throws to close the connection. */
   admit(client: pg.ClientBase): Promise<void>
 }
@@ -98,16 +100,22 @@ export function openPool({ url, connections, onLost, signal, whyAway, admission,
 
 /** Prepares a new connection. */
 async function prepare(client: pg.ClientBase, admission: PoolAdmission | undefined): Promise<void> {
-  const named = admission ? { ...SETTINGS, application_name: admission.name } : SETTINGS
-  const settings = Object.entries(named).map(([name, value]) => `set_config('${name}', '${value}', false)`)
+  const settings = Object.entries(SETTINGS).map(([name, value]) => `set_config('${name}', '${value}', false)`)
   await client.query({ text: withoutLimits(false), query_timeout: CONNECT_MS } as pg.QueryConfig)
   const text = `select pg_backend_pid() as pid, ${settings.join(', ')}`
   const { rows } = await client.query<{ pid: number }>({ text, query_timeout: CONNECT_MS } as pg.QueryConfig)
   // Behind a pooler, each transaction may run in another server process, which lacks the prepared statements.
   const isPooled = rows[0]?.pid !== (client as unknown as { processID: number }).processID
-  if (isPooled && admission)
-    throw new RegistryError('invalid', 'Several primaries need a direct connection to Postgres')
+  if (isPooled && admission && !admission.mayBePooled)
+    throw new RegistryError(
+      'invalid',
+      'Several primaries need a direct connection to Postgres, and so do further workers',
+    )
   if (isPooled) disablePreparedStatements(client)
+  else if (admission) {
+    const naming = `select set_config('application_name', '${admission.name}', false)`
+    await client.query({ text: naming, query_timeout: CONNECT_MS } as pg.QueryConfig)
+  }
   await admission?.admit(client)
 }
 

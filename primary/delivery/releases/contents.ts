@@ -2,6 +2,7 @@
 
 import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import { type ReleasedRecord, type ReleasedVersion, recordsOf } from '../../../protocol/contract/records/releases.js'
 import { isAttachment } from '../../../protocol/format/attachment.js'
 import { labelOf } from '../../../protocol/format/reason.js'
@@ -10,7 +11,7 @@ import { recordedFiles } from '../../../protocol/registry/retention/retention.js
 import { sha256 } from '../../../protocol/runtime/sha256.js'
 import { includesFile } from '../../packages/admission/versions.js'
 import type { FixedEntries } from './index-entries.js'
-import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
+import type { StageRepository, TaggedRecord } from './stage-repository.js'
 
 /** A version of a release, as a repository has it now. */
 export interface SourceVersion {

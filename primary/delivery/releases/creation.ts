@@ -1,5 +1,6 @@
 /** Makes a release out of the versions that somebody names. Nothing is committed here. */
 
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { type ReleasedVersion, recordsOf, type StageRecord } from '../../../protocol/contract/records/releases.js'
 import { labelOf } from '../../../protocol/format/reason.js'
@@ -10,7 +11,6 @@ import type { Release } from './history.js'
 import { groupBy, type RepositoryChange } from './package-change.js'
 import { pathsOf } from './rights.js'
 import { repositoryIn, VersionSelection } from './selection.js'
-import { keyText } from './stage-repository.js'
 
 export interface ReleaseDraft {
   /** Default: a name that is derived from the contents. */

@@ -3,14 +3,13 @@
  * and those that a rollback of that release would bring back into use.
  */
 
-import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import { recordsOf } from '../../../protocol/contract/records/releases.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { rowKey } from '../../../protocol/contract/records/rows.js'
 import type { ReleaseContext } from './context.js'
 import type { ReleaseHistory } from './history.js'
 import { readPromotion } from './rollback-plan.js'
-import { keyText } from './stage-repository.js'
 
 /** Releases for each package: the current one, and the one before. */
 const RELEASES_KEPT = 2
@@ -24,18 +23,19 @@ export class KeptVersions {
     this.#context = context
   }
 
-  async in({ key, scope }: RepositoryRecord): Promise<(version: VersionKey) => boolean> {
+  /** Returns the versions by `keyText`. */
+  async in({ key, scope }: RepositoryRecord): Promise<ReadonlySet<string>> {
     const {
       stages,
       history,
       metadata: { configured },
     } = this.#context
     const stage = stages.of(key)
-    if (!stage) return () => false
+    if (!stage) return new Set()
     const known = this.#last?.scope === scope && this.#last.configured === configured ? this.#last.versions : undefined
     const versions = known ?? (await keptVersions(history, stage.id, scope))
     this.#last = { scope, configured, versions }
-    return (version) => versions.has(keyText(version))
+    return versions
   }
 }
 

@@ -1,6 +1,5 @@
 /** Releases and stages of a primary. Their code is loaded when it is first needed. */
 
-import type { VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { OpenReleasesParts } from './assemble.js'
@@ -9,8 +8,8 @@ import type { Releases } from './releases.js'
 
 export interface OpenReleases {
   load: () => Promise<Releases>
-  /** Tells which versions of a repository retention rules must leave. */
-  keptIn: (repository: RepositoryRecord) => Promise<(version: VersionKey) => boolean>
+  /** The versions of a repository that retention rules must leave, by `keyText`. */
+  keptIn: (repository: RepositoryRecord) => Promise<ReadonlySet<string>>
   /** The releases that lack approvals for their next stage and that the principal may approve, the newest first. */
   awaitingApproval: (principal: Principal) => Promise<AwaitedApproval[]>
 }
@@ -22,7 +21,7 @@ export function openReleases(parts: OpenReleasesParts): OpenReleases {
     return loaded
   }
   const keptIn = async (repository: RepositoryRecord) =>
-    parts.storage.state.access('release', 'created') ? (await load()).kept.in(repository) : () => false
+    parts.storage.state.access('release', 'created') ? (await load()).kept.in(repository) : new Set<string>()
   const awaitingApproval = async (principal: Principal) =>
     parts.storage.state.access('release', 'created') ? (await load()).awaitingApproval(principal) : []
   return { load, keptIn, awaitingApproval }

@@ -6,6 +6,7 @@
 import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
 import { withholds } from '../../../protocol/stores/metadata/review-mark.js'
@@ -15,7 +16,7 @@ import { includesFile, isAdmitted, shownAs } from '../../packages/admission/vers
 import { undated } from '../../packages/repositories/version-files.js'
 import { ownFiles } from './contents.js'
 import { groupBy, notesSteps, type RepositoryChange } from './package-change.js'
-import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
+import type { StageRepository, TaggedRecord } from './stage-repository.js'
 
 export interface PromotionInput {
   target: StageRepository

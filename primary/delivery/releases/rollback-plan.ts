@@ -4,7 +4,12 @@
  */
 
 import type { Change, Step } from '../../../protocol/contract/records/changes.js'
-import { isIndexSet, type VersionKey, type VersionRecord } from '../../../protocol/contract/records/packages.js'
+import {
+  isIndexSet,
+  keyText,
+  type VersionKey,
+  type VersionRecord,
+} from '../../../protocol/contract/records/packages.js'
 import { type RowKey, rowKey } from '../../../protocol/contract/records/rows.js'
 import { labelOf } from '../../../protocol/format/reason.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
@@ -12,7 +17,7 @@ import { matchesWithExceptions } from '../../../protocol/runtime/glob.js'
 import { includesFile, isAdmitted, shownAs } from '../../packages/admission/versions.js'
 import { currentScope, type LoggedEntry, type PastRows, type ReleaseHistory } from './history.js'
 import { notesSteps, type RepositoryChange } from './package-change.js'
-import { keyText, type StageRepository } from './stage-repository.js'
+import type { StageRepository } from './stage-repository.js'
 
 /** What a promotion did. Rows are named by the scopes that their repositories have now. */
 export interface PastPromotion {

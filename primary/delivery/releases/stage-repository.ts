@@ -1,6 +1,7 @@
 /** A repository of a stage, as one request reads it. What a package says about its records is read once. */
 
 import type { VersionKey, VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { RecordRelations } from '../../../protocol/format/promotion.js'
@@ -82,8 +83,4 @@ export class StageRepository {
     }
     return [...found.values()]
   }
-}
-
-export function keyText({ package: name, version }: VersionKey): string {
-  return `${name}\0${version}`
 }

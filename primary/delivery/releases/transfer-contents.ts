@@ -1,6 +1,6 @@
 /** Finds the versions that the files of a transfer belong to, with their parts and signatures, and gives plain files their new paths. */
 
-import { isIndexSet, type VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { isIndexSet, keyText, type VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { noFile } from '../../../protocol/registry/access/visible-files.js'
 import { recordedFiles } from '../../../protocol/registry/retention/retention.js'
@@ -11,7 +11,7 @@ import { releasedVersion, sourceVersion } from './contents.js'
 import type { ReleaseContext } from './context.js'
 import type { FixedEntries } from './index-entries.js'
 import type { RepositoryChange } from './package-change.js'
-import { keyText, type StageRepository, type TaggedRecord } from './stage-repository.js'
+import type { StageRepository, TaggedRecord } from './stage-repository.js'
 
 export interface TransferEnds {
   source: StageRepository

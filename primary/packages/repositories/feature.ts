@@ -10,7 +10,8 @@ import { checkConsistency } from './checks.js'
 import { type OpenRepositoriesParts, openRepositories } from './open.js'
 import { removedEndpoint } from './removed.endpoints.js'
 import { repositoryEndpoints } from './repositories.endpoints.js'
-import { maintainStore } from './store-maintenance.js'
+import { garbageTask, maintainStore } from './store-maintenance.js'
+import { upkeepTask } from './upkeep.js'
 import { uploadEndpoints } from './uploads.endpoints.js'
 
 interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
@@ -18,11 +19,12 @@ interface RepositoriesFeatureParts extends ProcessParts, OpenRepositoriesParts {
 }
 
 async function open(parts: RepositoriesFeatureParts) {
-  const { settings, storage, declared, jobs, baselines } = parts
+  const { settings, storage, declared, jobs, workers, baselines } = parts
   const maintenance = maintainStore(settings, {
     storage,
     declared,
     jobs,
+    workers,
     nowMs: storage.clock.nowMs,
     keeps: (digest) => baselines.has(digest),
   })
@@ -46,6 +48,7 @@ const STATISTICS = { is: 'lost', as: 'counts of downloads, who downloaded, and o
 export const repositoriesFeature = feature({
   open,
   endpoints: [repositoryEndpoints, artifactEndpoints, removedEndpoint, uploadEndpoints],
+  tasks: [garbageTask, upkeepTask],
   configuration: () => import('./configuration.js'),
   observe: ({ storage, maintenance, traffic }, metrics) => {
     metrics.gauge('cairn_repositories', 'Repositories.', () => storage.state.repositories().length)

@@ -28,6 +28,7 @@ import { repositoryAfter } from '../../../protocol/stores/metadata/restored-repo
 import type { DeclaredState } from '../../database/declared-state.js'
 import { holdersIn } from '../../database/postgres/holders.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { noteDownloads } from '../../storage/usage/download-history.js'
 import { FleetTraffic } from '../../storage/usage/traffic.js'
@@ -78,6 +79,7 @@ export interface OpenRepositoriesParts {
   knownAdvisories: KnownAdvisories
   admission: Admission
   jobs: Jobs
+  workers: Pick<Workers, 'run'>
   now: () => string
   log: Logger
   life: Lifetime
@@ -126,9 +128,7 @@ export function openRepositories(
 
   const signingKeys = new PostgresSigningKeys(pool, storage.sealingKey, () => Date.parse(parts.now()))
   const open = opener(settings, parts, signingKeys)
-  const onError = (error: unknown, { key }: RepositoryRecord) =>
-    log.warn({ repository: key, ...errorFields(error) }, 'a repository was not looked after')
-  jobs.define(upkeepJob({ metadata: state, formats, open, dates: { pool, metadata: state }, onError }))
+  jobs.define(upkeepJob({ workers: parts.workers, ledger: admission, restoreMs: restorableMs(settings.restoreDays) }))
 
   /** The repositories that a download may have come from. */
   const holdersOf = (scope: string): string[] => {

@@ -8,11 +8,13 @@ import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { DeclaredState } from '../../database/declared-state.js'
-import { type JobKind, jobKind } from '../../jobs/job.js'
+import { type JobData, type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import { jobTask, runForJob } from '../../jobs/workers/job-task.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import { checkStore } from '../../storage/content/store-check.js'
 import type { PrimaryStorage } from '../../storage/open.js'
-import { type CollectedGarbage, collectGarbage } from './garbage.js'
+import { asStoreOwner, type CollectedGarbage, collectGarbage, type GarbageTimes, type StoreOwner } from './garbage.js'
 
 const HOUR_S = 3600
 const DAY_S = 24 * HOUR_S
@@ -30,6 +32,7 @@ export interface StoreMaintenanceParts {
   declared: DeclaredState
   nowMs?: () => number
   jobs: Jobs
+  workers: Pick<Workers, 'run'>
 }
 
 export interface StoreMaintenance {
@@ -56,7 +59,7 @@ export function restorableMs(restoreDays: number): number {
 
 function garbageJob(
   { restoreDays, garbageRate }: PrimarySettings,
-  { storage: { pool, blobs, ledger, state }, declared, keeps, nowMs = Date.now }: StoreMaintenanceParts,
+  { storage: { pool, blobs, ledger, state }, workers, keeps, nowMs = Date.now }: StoreMaintenanceParts,
 ): JobKind {
   return jobKind({
     name: 'garbage',
@@ -68,35 +71,34 @@ function garbageJob(
       // A database that lost its last changes refers to more files once it has the changes back.
       if (ledger.isBehind)
         throw new RegistryError('unavailable', 'The database lacks changes; nothing is deleted until they are back')
-      const total = typeof job.previous?.examined === 'number' ? job.previous.examined : undefined
-      // An interrupted collection begins anew, and what it had deleted counts.
-      const { deleted = 0, freedBytes = 0 } = (job.position ?? {}) as Partial<CollectedGarbage>
-      const withEarlier = (collected: CollectedGarbage) => ({
-        ...collected,
-        deleted: collected.deleted + deleted,
-        freedBytes: collected.freedBytes + freedBytes,
-      })
-      const collected = await collectGarbage({
-        pool,
-        declared,
-        blobs,
-        metadata: state,
-        keeps,
-        graceMs: GRACE_MS,
-        restoreMs: restorableMs(restoreDays) + GRACE_MS,
-        perSecond: garbageRate,
-        nowMs,
-        signal: job.signal,
-        onProgress: (now) => {
-          const { examined } = now
-          const progress = { done: examined, total: total && Math.max(total, examined), unit: 'files' }
-          job.progress(progress, withEarlier(now))
-        },
-      })
-      return withEarlier(collected)
+      const times = { graceMs: GRACE_MS, restoreMs: restorableMs(restoreDays) + GRACE_MS }
+      const input = { ...times, perSecond: garbageRate }
+      return asStoreOwner({ ...times, pool, blobs, metadata: state, keeps, nowMs }, (answers) =>
+        runForJob(workers, garbageTask, { input, job, answers }),
+      )
     },
   })
 }
+
+export const garbageTask = jobTask<GarbageTimes & { perSecond: number }, JobData, StoreOwner>({
+  name: 'garbage',
+  run: async (input, job, context) => {
+    const total = typeof job.previous?.examined === 'number' ? job.previous.examined : undefined
+    // An interrupted collection begins anew, and what it had deleted counts.
+    const { deleted = 0, freedBytes = 0 } = (job.position ?? {}) as Partial<CollectedGarbage>
+    const withEarlier = (collected: CollectedGarbage) => ({
+      ...collected,
+      deleted: collected.deleted + deleted,
+      freedBytes: collected.freedBytes + freedBytes,
+    })
+    const onProgress = (now: CollectedGarbage): void =>
+      job.progress(
+        { done: now.examined, total: total && Math.max(total, now.examined), unit: 'files' },
+        withEarlier(now),
+      )
+    return withEarlier(await collectGarbage({ ...context, ...input, owner: context.primary, onProgress }))
+  },
+})
 
 function scrubJob(
   { scrubRate }: PrimarySettings,

@@ -15,11 +15,19 @@ import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import type { Uses } from './uses.js'
 
-export interface CachedFilesParts {
+export type ExpiredFile = Pick<FileRecord, 'path' | 'digest' | 'size'>
+
+export interface ExpiredBytesParts extends Pick<CachedFilesParts, 'pool' | 'restoreMs' | 'nowMs'> {
   declared: DeclaredState
-  pool: Pick<pg.Pool, 'query'>
-  metadata: Pick<Metadata, 'files' | 'snapshots'>
+  metadata: Pick<Metadata, 'snapshots'>
   blobs: Pick<ContentStore, 'delete'>
+}
+
+export interface CachedFilesParts {
+  pool: Pick<pg.Pool, 'query'>
+  metadata: Pick<Metadata, 'files'>
+  /** Has the primary call `deleteExpired`. */
+  deleteExpired: (scope: string, files: readonly ExpiredFile[]) => Promise<number>
   formats: readonly Format[]
   uses: Uses
   /** How long a file stays after it has expired. */
@@ -117,32 +125,32 @@ export class CachedFiles {
       [scope, paths, new Date(nowMs() - restoreMs).toISOString()],
     )
     const due = new Set(rows.map(({ path }) => path))
-    const freedBytes = await this.#delete(
-      scope,
-      unused.flatMap(({ file }) => (due.has(file.path) ? [file] : [])),
-    )
+    const files = unused.flatMap(({ file: { path, digest, size } }) => (due.has(path) ? { path, digest, size } : []))
+    const freedBytes = files.length === 0 ? 0 : await this.#parts.deleteExpired(scope, files)
     return { expired: rowCount ?? 0, freedBytes }
   }
+}
 
-  /** Returns the number of bytes that were deleted. Bytes that another file, a listing or a feature needs stay. */
-  async #delete(scope: string, files: readonly FileRecord[]): Promise<number> {
-    if (files.length === 0) return 0
-    const { pool, declared, blobs, metadata, nowMs, restoreMs } = this.#parts
-    const { rows } = await pool.query<{ digest: Digest }>(
-      `select digest from record where kind = 'file' and until is null and digest = any($1)
-         and not exists (select from expired_file e where e.scope = record.scope and e.path = record.name and e.at <= $2)
-       union select listing_digest from record where kind = 'listing' and until is null and listing_digest = any($1)`,
-      [files.map(({ digest }) => digest), new Date(nowMs() - restoreMs).toISOString()],
-    )
-    const needed = new Set(rows.map(({ digest }) => digest))
-    const isKept = await declared.keeper(pool, metadata)
-    let freed = 0
-    for (const { digest, size } of files)
-      if (!needed.has(digest) && !isKept(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size
-    await pool.query('update expired_file set is_deleted = true where scope = $1 and path = any($2)', [
-      scope,
-      files.map(({ path }) => path),
-    ])
-    return freed
-  }
+/** Returns the number of bytes that were deleted. Bytes that another file, a listing or a feature needs stay. */
+export async function deleteExpired(
+  { pool, declared, blobs, metadata, nowMs, restoreMs }: ExpiredBytesParts,
+  scope: string,
+  files: readonly ExpiredFile[],
+): Promise<number> {
+  const { rows } = await pool.query<{ digest: Digest }>(
+    `select digest from record where kind = 'file' and until is null and digest = any($1)
+       and not exists (select from expired_file e where e.scope = record.scope and e.path = record.name and e.at <= $2)
+     union select listing_digest from record where kind = 'listing' and until is null and listing_digest = any($1)`,
+    [files.map(({ digest }) => digest), new Date(nowMs() - restoreMs).toISOString()],
+  )
+  const needed = new Set(rows.map(({ digest }) => digest))
+  const isKept = await declared.keeper(pool, metadata)
+  let freed = 0
+  for (const { digest, size } of files)
+    if (!needed.has(digest) && !isKept(digest) && (await blobs.delete(digest, nowMs() - restoreMs))) freed += size
+  await pool.query('update expired_file set is_deleted = true where scope = $1 and path = any($2)', [
+    scope,
+    files.map(({ path }) => path),
+  ])
+  return freed
 }

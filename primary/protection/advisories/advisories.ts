@@ -2,6 +2,7 @@
 
 import { type Advisory, packageKey } from '../../../protocol/contract/records/advisory.js'
 import type { VersionKey } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Metrics } from '../../../protocol/process/observe/metrics.js'
@@ -17,7 +18,6 @@ import type { KnownAdvisories } from '../../../protocol/registry/advisories/know
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { AdvisoryMatcher, AffectedListener } from './matcher.js'
 import type { AdvisorySources } from './sources.js'
-import { keyText } from './subject-table.js'
 import type { SourceUpdates } from './updates.js'
 
 export interface AdvisoriesParts {

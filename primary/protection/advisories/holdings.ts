@@ -6,6 +6,7 @@ import type { Change } from '../../../protocol/contract/records/changes.js'
 import {
   type FileRecord,
   isIndexSet,
+  keyText,
   type Manifest,
   type VersionKey,
 } from '../../../protocol/contract/records/packages.js'
@@ -18,7 +19,7 @@ import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { LoggedChange } from '../../database/log/entries.js'
 import type { ProjectionProgress } from '../../events/projection.js'
-import { keyText, type StoredSubject, type SubjectKey } from './subject-table.js'
+import type { StoredSubject, SubjectKey } from './subject-table.js'
 
 export interface HoldingsParts {
   metadata: Pick<Metadata, 'allVersions' | 'version' | 'files' | 'file'>

@@ -4,10 +4,12 @@
  * the matcher's table, so a crash may repeat an event but never loses one. Blocking does not wait for the matcher
  * (protocol/registry/advisories/advisor.ts).
  */
+
 import { setImmediate } from 'node:timers/promises'
 import type pg from 'pg'
 import { type AffectedNote, DEFAULT_POLICY } from '../../../protocol/contract/records/advisories.js'
 import { isAtLeast } from '../../../protocol/contract/records/advisory.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import type { Advisor, AdvisoryFinding } from '../../../protocol/registry/advisories/advisor.js'
@@ -19,7 +21,7 @@ import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
 import { Holdings, type HoldingsParts, touchedBy } from './holdings.js'
-import { keyText, type StoredSubject, SubjectTable } from './subject-table.js'
+import { type StoredSubject, SubjectTable } from './subject-table.js'
 
 export interface MatcherParts extends HoldingsParts {
   pool: Pick<pg.Pool, 'query'>

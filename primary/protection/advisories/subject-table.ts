@@ -122,10 +122,6 @@ export class SubjectTable {
   }
 }
 
-export function keyText({ package: name, version }: VersionKey): string {
-  return `${name}\0${version}`
-}
-
 export function columnsOf(keys: readonly SubjectKey[]): string[][] {
   return [keys.map((key) => key.scope), keys.map((key) => key.package), keys.map((key) => key.version)]
 }

@@ -4,14 +4,18 @@ import type { Format } from '../../../protocol/format/format.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import type { AdvisoryLists } from '../../../protocol/registry/advisories/lists.js'
 import { feature, type ProcessParts } from '../../feature.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import { Inventory } from './inventory.js'
 import { LayerStore } from './layer-store.js'
 import { retryUnread } from './queue.js'
+import { queueingTask } from './queueing.js'
+import { readingTask } from './reading-task.js'
 
 interface InventoryFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
   storage: PrimaryStorage
+  workers: Workers
   gate: Gate
   formats: readonly Format[]
   knownAdvisories: { lists: AdvisoryLists }
@@ -30,6 +34,7 @@ function openInventory(parts: InventoryFeatureParts): Inventory {
     pool,
     metadata,
     logReader,
+    workers: parts.workers,
     gate,
     formats,
     layers,
@@ -54,5 +59,6 @@ function openInventory(parts: InventoryFeatureParts): Inventory {
 
 export const inventoryFeature = feature({
   open: (parts: InventoryFeatureParts) => ({ inventory: openInventory(parts) }),
+  tasks: [queueingTask, readingTask],
   state: { tables: { unread_image: { is: 'derived' }, layer_contents: { is: 'derived' } } },
 })

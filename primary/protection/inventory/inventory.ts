@@ -18,7 +18,7 @@ import type { PackageInImage } from './image-inventory.js'
 import type { LayerStore } from './layer-store.js'
 import { type PackageNaming, withNames } from './naming.js'
 import { InventoryQueue, type InventoryQueueParts } from './queue.js'
-import { readVersion, type VersionInventory } from './version-inventory.js'
+import { readVersion, type VersionInventory, type VersionInventoryParts } from './version-inventory.js'
 
 export interface InventoryOptions {
   /** Reads what has not been read yet, and waits at most this long for all versions together. The reading goes on afterwards. */
@@ -43,7 +43,9 @@ export interface IncompleteVersion extends SubjectKey {
   gaps: Gap[]
 }
 
-export interface InventoryParts extends Omit<InventoryQueueParts, 'onAdded'> {
+export interface InventoryParts extends Omit<InventoryQueueParts, 'onAdded'>, VersionInventoryParts {
+  metadata: VersionInventoryParts['metadata']
+  recorded: VersionInventoryParts['recorded']
   pool: pg.Pool
   layers: LayerStore
   /** False if the operator has switched reading off. */

@@ -2,6 +2,7 @@
  * Follows the log, and queues each stored version for queue.ts: when it is stored, when it gets another file or a missing part, when the
  * readers have changed, and when a file arrives that names one of its jars. The tables can be rebuilt at any time.
  */
+
 import type pg from 'pg'
 import { KEPT_LAYERS } from '../../../formats/text/facts.js'
 import { isEvidence } from '../../../formats/text/layer-types.js'
@@ -16,19 +17,25 @@ import type { LoggedChange } from '../../database/log/entries.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
+import { projectInWorker, projectionTask } from '../../events/projection-task.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import { Holdings, type HoldingsParts, readRepositories, touchedBy } from '../advisories/holdings.js'
 import { columnsOf, type StoredSubject, type SubjectKey } from '../advisories/subject-table.js'
 import { hasFilesElsewhere } from './file-choice.js'
 import { readersOf } from './layers.js'
 
-export interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
+interface QueueingParts extends Pick<HoldingsParts, 'recorded'> {
   pool: pg.Pool
-  logReader: Pick<LogReader, 'project'>
   metadata: Metadata
   formats: readonly Format[]
   /** Called when there may be something new to read. */
   onQueued: () => void
   ending: AbortSignal
+}
+
+export interface FollowVersionsParts extends QueueingParts {
+  logReader: Pick<LogReader, 'project'>
+  workers: Pick<Workers, 'run' | 'prepare'>
 }
 
 /** The repositories that were queued whole, by scope, each with the way of reading (`readingOf`) that it was queued for. */
@@ -59,9 +66,18 @@ export function digestKey(digest: string): string {
   return `sha256: ${digest}`
 }
 
-export function followVersions(parts: QueueingParts): Follower {
+const NAME = 'inventory'
+
+export const queueingTask = projectionTask<QueuedScopes, Pick<QueueingParts, 'onQueued'>>(NAME, (progress, context) => {
+  const recorded = context.registry.recorded.bind(context.registry)
+  const onQueued = (): void => void context.primary.onQueued().catch(() => undefined)
+  return update({ ...context, recorded, onQueued, ending: context.signal }, progress)
+})
+
+export function followVersions(parts: FollowVersionsParts): Follower {
+  const { onQueued } = parts
   return parts.logReader.project<QueuedScopes>({
-    name: 'inventory',
+    name: NAME,
     version: 1,
     gatherMs: GATHER_MS,
     reset: async (transaction) => {
@@ -69,6 +85,13 @@ export function followVersions(parts: QueueingParts): Follower {
       return {}
     },
     update: (progress) => update(parts, progress),
+    // A worker may die between queueing a version and saying so.
+    inWorker: projectInWorker(parts.workers, queueingTask, (run) =>
+      run({ onQueued }).catch((error: unknown) => {
+        onQueued()
+        throw error
+      }),
+    ),
     isOff: (queued) => Object.keys(queued).length === 0 && sourcesOf(parts).length === 0,
   })
 }

@@ -5,6 +5,7 @@
 
 import type pg from 'pg'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
@@ -13,8 +14,11 @@ import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { Follower } from '../../events/follower.js'
 import type { LogReader } from '../../events/log-reader.js'
 import type { ProjectionProgress } from '../../events/projection.js'
+import { projectInWorker, projectionTask } from '../../events/projection-task.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import { Holdings, type HoldingsParts, readRepositories, touchedBy } from '../advisories/holdings.js'
-import { keyText, type SubjectKey } from '../advisories/subject-table.js'
+import type { SubjectKey } from '../advisories/subject-table.js'
+import { type AddingKeys, withAddedKeys } from './added-keys.js'
 import { AWAITS_RETRY, declaredRows } from './declared.js'
 import {
   addDependencies,
@@ -26,15 +30,24 @@ import {
   versionsAwaiting,
 } from './dependency-table.js'
 
-export interface DependencyIndexParts extends HoldingsParts {
+interface DependencyRecords extends HoldingsParts {
   pool: pg.Pool
-  logReader: Pick<LogReader, 'project'>
   metadata: Metadata
   formats: readonly Format[]
+  ending: AbortSignal
+}
+
+export interface DependencyIndexParts extends DependencyRecords {
+  logReader: Pick<LogReader, 'project'>
+  workers: Pick<Workers, 'run' | 'prepare'>
   /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
   nowMs: () => number
-  ending: AbortSignal
+}
+
+interface DependencyAsks extends AddingKeys {
+  /** Whether the versions whose files could not be reached are due to be read again. True only once each time. */
+  isRetryDue(): boolean | Promise<boolean>
 }
 
 /** The repositories that were read whole, by scope, each with the way in which it was read (`readingOf`). */
@@ -62,23 +75,36 @@ const AT_ONCE = { local: 32, remote: 4 }
 const GATHER_MS = 5000
 const RETRY_MS = 600_000
 
+const NAME = 'dependencies'
+
+export const dependenciesTask = projectionTask<ReadScopes, DependencyAsks>(NAME, (progress, context) => {
+  const recorded = context.registry.recorded.bind(context.registry)
+  return new DependencyUpdate({ ...context, recorded, ending: context.signal }, context.primary).run(progress)
+})
+
 export class DependencyIndex {
   readonly follower: Follower
-  readonly #parts: DependencyIndexParts
-  #retryAtMs = 0
 
   constructor(parts: DependencyIndexParts) {
-    this.#parts = parts
+    let retryAtMs = 0
+    const isRetryDue = (): boolean => {
+      if (parts.nowMs() < retryAtMs) return false
+      retryAtMs = parts.nowMs() + RETRY_MS
+      return true
+    }
+    const answering = <T>(run: (answers: DependencyAsks) => Promise<T>): Promise<T> =>
+      withAddedKeys(parts.onAdded, (adding) => run({ ...adding, isRetryDue }))
     this.follower = parts.logReader.project<ReadScopes>({
-      name: 'dependencies',
+      name: NAME,
       version: 3,
       gatherMs: GATHER_MS,
       reset: async (transaction) => {
         await transaction.query(`delete from ingredient where kind <> 'contains'`)
         return {}
       },
-      update: (progress) => this.#update(progress),
-      isOff: (read) => Object.keys(read).length === 0 && this.#sources().length === 0,
+      update: (progress) => answering((answers) => new DependencyUpdate(parts, answers).run(progress)),
+      inWorker: projectInWorker(parts.workers, dependenciesTask, answering),
+      isOff: (read) => Object.keys(read).length === 0 && sourcesOf(parts).length === 0,
     })
   }
 
@@ -86,8 +112,18 @@ export class DependencyIndex {
   catchUp(): Promise<void> {
     return this.follower.catchUp()
   }
+}
 
-  async #update(progress: ProjectionProgress<ReadScopes>): Promise<undefined> {
+class DependencyUpdate {
+  readonly #parts: DependencyRecords
+  readonly #primary: DependencyAsks
+
+  constructor(parts: DependencyRecords, primary: DependencyAsks) {
+    this.#parts = parts
+    this.#primary = primary
+  }
+
+  async run(progress: ProjectionProgress<ReadScopes>): Promise<undefined> {
     const { metadata, pool } = this.#parts
     const gone = Object.keys(progress.notes).filter((scope) => !metadata.scope(scope))
     if (gone.length > 0) {
@@ -95,7 +131,7 @@ export class DependencyIndex {
       const notes = Object.fromEntries(Object.entries(progress.notes).filter(([scope]) => !gone.includes(scope)))
       await progress.save(progress.number, { notes })
     }
-    const sources = new Map(this.#sources().map((one) => [one.record.scope, one]))
+    const sources = new Map(sourcesOf(this.#parts).map((one) => [one.record.scope, one]))
     const isRead = ({ record, format }: IndexedSource) => progress.notes[record.scope] === readingOf(format)
     const read = new Map([...sources].filter(([, source]) => isRead(source)))
     let number = read.size === 0 ? metadata.head.number : progress.number
@@ -124,15 +160,6 @@ export class DependencyIndex {
     })
   }
 
-  #sources(): IndexedSource[] {
-    const { metadata, formats } = this.#parts
-    return metadata.repositories().flatMap((record) => {
-      const format = formats.find(({ name }) => name === record.format)
-      if (!format || format.isPlain || record.type === 'virtual' || record.snapshot) return []
-      return { record, format, holdings: new Holdings(record, format, this.#parts) }
-    })
-  }
-
   /** Writes the versions together with the position `number`. */
   async #replace(
     progress: ProjectionProgress<ReadScopes>,
@@ -145,8 +172,8 @@ export class DependencyIndex {
       await forgetVersions(client, [...versions.map(({ stored }) => stored), ...gone])
       await addDependencies(client, rows)
     }
+    await this.#primary.willAdd([...new Set(rows.map(({ key }) => key))])
     await progress.save(number, { write })
-    this.#parts.onAdded(rows.map(({ key }) => key))
   }
 
   /**
@@ -158,9 +185,8 @@ export class DependencyIndex {
     arrived: readonly ReadVersion[],
     removed: readonly SubjectKey[],
   ): Promise<ReadVersion[]> {
-    const { pool, nowMs } = this.#parts
-    const isRetried = nowMs() >= this.#retryAtMs
-    if (isRetried) this.#retryAtMs = nowMs() + RETRY_MS
+    const { pool } = this.#parts
+    const isRetried = await this.#primary.isRetryDue()
     const names = this.#parts.formats
       .filter((format) => format.dependencies)
       .flatMap((format) => {
@@ -209,6 +235,15 @@ export class DependencyIndex {
       ],
     }
   }
+}
+
+function sourcesOf(parts: DependencyRecords): IndexedSource[] {
+  const { metadata, formats } = parts
+  return metadata.repositories().flatMap((record) => {
+    const format = formats.find(({ name }) => name === record.format)
+    if (!format || format.isPlain || record.type === 'virtual' || record.snapshot) return []
+    return { record, format, holdings: new Holdings(record, format, parts) }
+  })
 }
 
 /** Earlier releases read only one architecture of a distribution's package, and knew no path for a version without files of its own. */

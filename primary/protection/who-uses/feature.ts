@@ -3,6 +3,7 @@
 import { feature, type ProcessParts } from '../../feature.js'
 import { usedPackagesIn } from './advisory-rights.js'
 import { affectedContentsIn } from './affected-contents.js'
+import { dependenciesTask } from './dependencies.js'
 import { openWhoUses, type WhoUsesParts } from './open.js'
 import { whoUsesEndpoints } from './who-uses.endpoints.js'
 
@@ -14,6 +15,7 @@ export const whoUsesFeature = feature({
     return { whoUses, findUsedPackages: usedPackagesIn(whoUses), findAffectedContents: affectedContentsIn(whoUses) }
   },
   endpoints: [whoUsesEndpoints],
+  tasks: [dependenciesTask],
   state: {
     tables: {
       ingredient: { is: 'derived' },

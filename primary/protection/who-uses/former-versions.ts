@@ -3,15 +3,17 @@
  * downloaders still matter. They are looked up in the records, by the name under which they were stored. A published package of a
  * distribution is also found by the name of its source package.
  */
+
 import type pg from 'pg'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
+import { keyText } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Gap } from '../../../protocol/format/outcome.js'
 import { canonicalName, subjectOf } from '../../../protocol/registry/advisories/affects.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { shownAs } from '../../packages/admission/versions.js'
-import { keyText, type SubjectKey } from '../advisories/subject-table.js'
+import type { SubjectKey } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import type { FoundUse } from './uses.js'
 import type { UseVisibility } from './visibility.js'

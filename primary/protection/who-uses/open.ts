@@ -9,6 +9,7 @@ import type { OpenFleet } from '../../fleet/open.js'
 import { sendMail } from '../../integrations/messages/mail.js'
 import type { MailSetup } from '../../integrations/messages/mail-setup.js'
 import { siteOf } from '../../integrations/messages/open.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import type { OpenRepositories } from '../../packages/repositories/open.js'
 import type { PrimaryStorage } from '../../storage/open.js'
 import type { Advisories } from '../advisories/advisories.js'
@@ -32,6 +33,7 @@ export interface WhoUsesParts
     Pick<BlockParts, 'ruleBook'>,
     Pick<OpenFleet, 'holdings' | 'nodes'> {
   storage: PrimaryStorage
+  workers: Workers
   gate: Gate
   advisories: Advisories
   inventory: Inventory
@@ -63,6 +65,7 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const dependencies = new DependencyIndex({
     pool,
     logReader,
+    workers: parts.workers,
     metadata,
     formats,
     recorded,

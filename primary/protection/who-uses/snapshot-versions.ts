@@ -2,8 +2,9 @@
  * Finds the affected versions of which snapshots keep a file. The table of dependencies has no rows for snapshots, so their own rows are
  * read, within a budget. What was not read is a gap.
  */
+
 import type pg from 'pg'
-import { type FileRecord, isIndexSet, type VersionKey } from '../../../protocol/contract/records/packages.js'
+import { type FileRecord, isIndexSet, keyText, type VersionKey } from '../../../protocol/contract/records/packages.js'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Format } from '../../../protocol/format/format.js'
@@ -17,7 +18,6 @@ import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { sourceScope } from '../../../protocol/stores/snapshots/snapshot.js'
 import { IS_FILE_BY_KEY } from '../../database/postgres/by-key.js'
-import { keyText } from '../advisories/subject-table.js'
 import type { AffectedPackage, UseQuestion } from './affected-packages.js'
 import { useOf } from './former-versions.js'
 import type { FoundUse } from './uses.js'

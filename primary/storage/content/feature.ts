@@ -2,9 +2,12 @@
 
 import { join } from 'node:path'
 import { errorFields } from '../../../protocol/process/observe/log.js'
+import { type StoredBaseline, storeBaseline } from '../../database/log/baselines.js'
 import { readiness } from '../../database/postgres/readiness.js'
 import { feature, type ProcessParts } from '../../feature.js'
 import type { Jobs } from '../../jobs/jobs.js'
+import { workerTask } from '../../jobs/workers/task.js'
+import type { Workers } from '../../jobs/workers/workers.js'
 import type { PrimaryStorage } from '../open.js'
 import { RENEW_USE_MS } from '../s3/sole-use.js'
 import { checkContent, checkUnopenedBucket, hasFoundLosses } from './checks.js'
@@ -16,7 +19,14 @@ import { DISK, readPlace } from './place.js'
 const DAMAGED = 'Stored files are damaged or missing; `cairn doctor` says more'
 const KEEP_LOSSES_MS = 5_000
 
-async function open(parts: ProcessParts & { storage: PrimaryStorage; jobs: Jobs }) {
+/** The blobs of a baseline are too large for the way through Postgres. */
+const baselineTask = workerTask<undefined, StoredBaseline>({
+  name: 'baseline',
+  staysWithPrimary: true,
+  run: (_, { pool, blobs, signal }) => storeBaseline(pool, blobs, signal),
+})
+
+async function open(parts: ProcessParts & { storage: PrimaryStorage; jobs: Jobs; workers: Workers }) {
   const { settings, storage, jobs, declared, log, life } = parts
   const { pool, state: metadata, pieceRequests } = storage
   const { blobs, places, alarm } = storage.content
@@ -34,11 +44,15 @@ async function open(parts: ProcessParts & { storage: PrimaryStorage; jobs: Jobs 
   life.regularly(() => file.write(alarm.lost), KEEP_LOSSES_MS, 'the list of lost files was not saved')
   if ((await place()) === DISK)
     await lost.sample().catch((error: unknown) => log.warn(errorFields(error), 'the stored files were not sampled'))
-  return { contentProblem: readiness(() => blobs.probe(), 'The bucket with the files does not answer') }
+  return {
+    contentProblem: readiness(() => blobs.probe(), 'The bucket with the files does not answer'),
+    storeBaseline: () => parts.workers.run(baselineTask, undefined, { signal: life.ending, answers: {} }),
+  }
 }
 
 export const contentFeature = feature({
   open,
+  tasks: [baselineTask],
   start: async ({ storage, jobs }) => {
     storage.content.alarm.hasFailedCheck = await hasFoundLosses(jobs)
   },

@@ -57,6 +57,11 @@ export class MovableStore implements ContentStore {
     this.#previous = previous
   }
 
+  /** Whether other machines can read the bytes. Only a store on this machine's disk has packs. */
+  get isInBucket(): boolean {
+    return this.#store.packOf === undefined
+  }
+
   handleLosses(losses: LossHandling): void {
     this.#losses = losses
   }

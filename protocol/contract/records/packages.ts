@@ -16,6 +16,11 @@ export interface Manifest {
 
 export type VersionKey = Pick<Manifest, 'package' | 'version'>
 
+/** A version as the key of a set or a map. */
+export function keyText({ package: name, version }: VersionKey): string {
+  return `${name}\0${version}`
+}
+
 /** When an upstream got a version or a file, and how that is known (kinds/dates.ts). */
 export interface UpstreamDates {
   /** ISO 8601; '' if it is not known yet. If it is earlier than `seenAt`, the publisher has chosen it. */

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { BackupWatch, defineVaultJobs } from '../../../primary/backups/jobs.js'
 import { PrimaryClock } from '../../../primary/database/log/clock.js'
-import { DECLARED } from '../../../primary/features.js'
 import { Jobs } from '../../../primary/jobs/jobs.js'
 import type { PrimaryStorage } from '../../../primary/storage/open.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
@@ -26,7 +25,13 @@ function start(backups: PrimarySettings['backups']) {
   const jobs = new Jobs({ pool: database.pool, log: SILENT, nowMs })
   const watch = new BackupWatch(settings, nowMs)
   const storage = { pool: database.pool, clock: new PrimaryClock() } as PrimaryStorage
-  defineVaultJobs(settings, watch, { declared: DECLARED, storage, jobs, version: '1', nowMs })
+  defineVaultJobs(settings, watch, {
+    workers: { run: () => assert.fail('No job runs here') },
+    storage,
+    jobs,
+    version: '1',
+    nowMs,
+  })
   return { jobs, watch }
 }
 

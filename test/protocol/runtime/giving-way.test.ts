@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { it } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { serve } from '../../../protocol/http/engine/server.js'
-import { countRequest, GivingWay, shareRequestCount } from '../../../protocol/runtime/giving-way.js'
+import { countRequest, GivingWay, giveWayTo } from '../../../protocol/runtime/giving-way.js'
 
 /** A job beside requests that arrive at a steady rate. Its timers fire `lateMs` late. */
 function simulatedJob(lateMs = 0, signal?: AbortSignal) {
@@ -74,8 +74,9 @@ it('a job gives way to the requests of an HTTP port', async (t) => {
   assert.ok((rests[0] ?? 0) >= 20, `${rests}`)
 })
 
-it('a job in a thread gives way to the requests of the main thread', async (t) => {
-  shareRequestCount()
+it('a job in a thread of a worker gives way to the requests of the primary', async (t) => {
+  giveWayTo(0)
+  t.after(() => giveWayTo(0))
   const job = `
     const { parentPort, workerData } = require('node:worker_threads')
     import(workerData).then(({ GivingWay }) => {
@@ -87,7 +88,7 @@ it('a job in a thread gives way to the requests of the main thread', async (t) =
   const thread = new Worker(job, { eval: true, workerData })
   t.after(() => thread.terminate())
   await once(thread, 'message')
-  for (let count = 0; count < 100; count++) countRequest()
+  giveWayTo(1000)
   thread.postMessage(100)
   assert.deepEqual(await once(thread, 'message'), [50])
 })

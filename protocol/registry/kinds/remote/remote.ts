@@ -48,7 +48,8 @@ const REMEMBERED_OFFLINE = 1000
 /** An answer from the cache comes within this time. */
 const CACHED_MS = 100
 
-const NOWHERE: RepositoryOrigin = {
+/** An origin that can never be reached. */
+export const NOWHERE: RepositoryOrigin = {
   check: async (_, name) => {
     throw new RegistryError('unavailable', `This server has no data about ${name}`)
   },

@@ -1,7 +1,7 @@
-/** Errors on their way from one thread to another, which would lose their kind and code. */
-import { type ErrorKind, RegistryError } from '../../protocol/runtime/errors.js'
+/** Errors on their way from one thread or process to another, which would lose their kind and code. */
+import { type ErrorKind, RegistryError } from '../../../protocol/runtime/errors.js'
 
-export interface ThreadFailure {
+export interface SentError {
   message: string
   kind?: ErrorKind
   code?: string
@@ -9,14 +9,14 @@ export interface ThreadFailure {
   cause?: Error
 }
 
-export function failureOf(error: unknown): ThreadFailure {
+export function failureOf(error: unknown): SentError {
   if (!(error instanceof Error)) return { message: String(error) }
   const { message, cause } = error
   if (!(error instanceof RegistryError)) return { message, cause: plain(error) }
   return { message, kind: error.kind, code: error.code, ...(cause instanceof Error && { cause: plain(cause) }) }
 }
 
-export function errorOf({ message, kind, code, cause }: ThreadFailure): Error {
+export function errorOf({ message, kind, code, cause }: SentError): Error {
   return kind ? new RegistryError(kind, message, { code: code ?? kind, cause }) : (cause ?? new Error(message))
 }
 
