@@ -1,5 +1,5 @@
 /**
- * Claims a data directory for a primary or a node: only one process may use it at a time, and its data must be of this version.
+ * Claims a data directory for a primary, a further worker or a node: only one process may use it at a time, and its data must be of this version.
  *
  *     <data>/lock/        the lock that the kernel holds for the process (folder-lock.ts)
  *     <data>/store/lock/  the same for a primary's store, which another data folder may share by a link or a mount
@@ -14,7 +14,7 @@ import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
 
-export type PartName = 'primary' | 'node'
+export type PartName = 'primary' | 'worker' | 'node'
 
 export interface Claim {
   /** Removes the pid file, and ends the lock. */

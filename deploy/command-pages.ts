@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 
 /** A command without an entry has the page of the command above it. */
 export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
+  'operating/workers': ['worker'],
   'first-steps/install': ['up', 'primary', 'version'],
   'first-steps/client': ['update'],
   'first-steps/commands': ['whoami', 'completion'],

@@ -58,6 +58,7 @@ import { verifyCommand } from './commands/verify.js'
 import { versionCommand } from './commands/version.js'
 import { webhookCommand } from './commands/webhook.js'
 import { lockFileCommand, whoUsesCommand } from './commands/who-uses.js'
+import { workerCommand } from './commands/worker.js'
 import { printCompletions } from './completions.js'
 import { EXIT, exitCodeOf } from './exit-code.js'
 import { failureJson, failureText } from './failure.js'
@@ -124,6 +125,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     Operating: [
       upCommand(terminal),
       primaryCommand(terminal),
+      workerCommand(terminal),
       applyCommand(terminal, ended),
       configCommand(terminal),
       doctorCommand(terminal, ended),

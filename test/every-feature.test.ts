@@ -38,6 +38,7 @@ const QUICK_TESTS: Record<string, string> = {
   'integrations/configuration': 'primary/integrations/configuration/apply',
   'integrations/webhooks': 'webhooks',
   jobs: 'storage',
+  'jobs/workers': 'primary/workers',
   packages: 'primary/home-pages',
   'packages/admission': HERE,
   'packages/repositories': 'primary/repository-pages',

@@ -18,7 +18,7 @@ export function configCommand(terminal: Terminal): Command {
     .description('show all settings with values and sources (command line > environment > file > default)')
     .addOption(
       new Option('--for <part>', 'part of the program whose defaults are shown')
-        .choices(['up', 'primary', 'node', 'client'])
+        .choices(['up', 'primary', 'worker', 'node', 'client'])
         .default('up'),
     )
     .option('--json', 'print JSON')

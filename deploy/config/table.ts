@@ -5,7 +5,7 @@
 import type { Kind } from './kinds.js'
 import * as kinds from './kinds.js'
 
-export type ProgramPart = 'up' | 'primary' | 'node' | 'client'
+export type ProgramPart = 'up' | 'primary' | 'worker' | 'node' | 'client'
 
 export interface SettingDefinition<T> {
   kind: Kind<T>
@@ -29,12 +29,13 @@ interface Details {
 
 const SERVERS: readonly ProgramPart[] = ['up', 'primary', 'node']
 const PRIMARY: readonly ProgramPart[] = ['up', 'primary']
+const WITH_WORKER: readonly ProgramPart[] = [...PRIMARY, 'worker']
 
 export const SETTINGS = {
   data: setting(
     kinds.folder,
-    SERVERS,
-    { up: './data', primary: './data/primary', node: './data/node-1' },
+    [...SERVERS, 'worker'],
+    { up: './data', primary: './data/primary', worker: './data/worker', node: './data/node-1' },
     { help: 'Directory for all data' },
   ),
   host: setting(kinds.host, SERVERS, '127.0.0.1', {
@@ -60,13 +61,15 @@ export const SETTINGS = {
   cacheMemory: setting(kinds.bytes, SERVERS, '96MiB', {
     help: 'Memory that the caches of indexes, listings and replies share; at least 16MiB is used',
   }),
-  logLevel: setting(kinds.level, SERVERS, 'info', {
+  logLevel: setting(kinds.level, [...SERVERS, 'worker'], 'info', {
     help: 'Lowest level that is logged (JSON lines); debug logs every request',
   }),
   anonymous: setting(kinds.flag, SERVERS, 'yes', {
     help: 'Whether requests without credentials may read public repositories',
   }),
-  formats: setting(kinds.files, [...SERVERS, 'client'], '', { help: 'Trusted modules that add package formats' }),
+  formats: setting(kinds.files, [...SERVERS, 'worker', 'client'], '', {
+    help: 'Trusted modules that add package formats',
+  }),
   secondFactor: setting(kinds.demand, PRIMARY, 'optional', {
     help: 'Who must have a second factor besides the password',
   }),
@@ -123,7 +126,7 @@ export const SETTINGS = {
   tunnels: setting(kinds.flag, PRIMARY, 'yes', {
     help: 'Whether nodes may also connect through the https address for clients',
   }),
-  databaseUrl: optional(kinds.databaseUrl, PRIMARY, 'an embedded Postgres below data', {
+  databaseUrl: optional(kinds.databaseUrl, WITH_WORKER, 'an embedded Postgres below data', {
     secret: true,
     help: 'URL of your own Postgres',
   }),
@@ -142,7 +145,7 @@ export const SETTINGS = {
   garbageRate: setting(kinds.positive, PRIMARY, '500', {
     help: 'Most files per second that garbage collection deletes',
   }),
-  workerMemory: setting(kinds.bytes, PRIMARY, '1GiB', {
+  workerMemory: setting(kinds.bytes, WITH_WORKER, '1GiB', {
     help: 'Most memory for the objects of a worker; one that needs more is replaced, and its work is repeated',
   }),
   workerPatienceSeconds: setting(kinds.positive, PRIMARY, '60', {
@@ -151,10 +154,10 @@ export const SETTINGS = {
   storage: optional(kinds.storage, PRIMARY, 'disk, below data', {
     help: 'Where a new primary keeps files: disk, or a bucket s3://bucket/prefix',
   }),
-  storageAllow: setting(kinds.upstreams, PRIMARY, '', {
+  storageAllow: setting(kinds.upstreams, WITH_WORKER, '', {
     help: 'Address ranges and hosts that are allowed for the S3 service besides public addresses',
   }),
-  storageCacheBytes: setting(kinds.bytes, PRIMARY, '10GiB', { help: 'Disk space for cached files of a bucket' }),
+  storageCacheBytes: setting(kinds.bytes, WITH_WORKER, '10GiB', { help: 'Disk space for cached files of a bucket' }),
   readImages: setting(kinds.flag, PRIMARY, 'yes', {
     help: 'Read each image and package once, for the packages inside it',
   }),

@@ -60,7 +60,17 @@ primary:
   extraVolumes: []
   extraVolumeMounts: []
 
-# These mean the same as above.
+# Each primary starts a worker in its own pod for background work. With a bucket, further workers can take most of that work over.
+# They have the settings, pod fields and extra volumes of `primary`. What you name here is merged into those.
+workers:
+  replicas: 0
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 2Gi }
+  settings: {}
+  pod: {}
+
+# These mean the same as for `primary`.
 nodes:
   # A StatefulSet has a number of replicas. A DaemonSet has a node on each machine, whose volume is never persistent.
   kind: StatefulSet

@@ -10,7 +10,7 @@ export const IS_SMALL_CLIENT: boolean = typeof SMALL_CLIENT !== 'undefined'
 
 /** The subcommands of these work unless they are named, too. `backup restore` works with --repository, and meets a stub otherwise. */
 const NEED_SERVERS = [
-  ...['up', 'primary', 'node', 'run', 'rescue', 'downgrade'],
+  ...['up', 'primary', 'worker', 'node', 'run', 'rescue', 'downgrade'],
   ...['backup create', 'backup list', 'backup verify', 'backup prune', 'plugin new', 'plugin test'],
 ]
 

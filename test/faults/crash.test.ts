@@ -16,6 +16,7 @@ import {
   type Failpoint,
   PACK_UPKEEP_STEPS,
   RESTORE_STEPS,
+  TASK_STEPS,
 } from '../../protocol/runtime/failpoint.js'
 import { Book, sha256 } from '../support/book.js'
 import { until, untilDespiteErrors } from '../support/fleet.js'
@@ -31,7 +32,10 @@ const ON_LEASE: Failpoint[] = ['copied', 'taken']
 const IN_BACKUPS: readonly Failpoint[] = [...BACKUP_STEPS, ...RESTORE_STEPS]
 /** Tested by packs.test.ts. */
 const IN_UPKEEP: readonly Failpoint[] = PACK_UPKEEP_STEPS
-const AT_PRIMARY = FAILPOINTS.filter((name) => ![...AT_NODE, ...ON_LEASE, ...IN_BACKUPS, ...IN_UPKEEP].includes(name))
+/** Tested by workers.test.ts. */
+const IN_TASKS: readonly Failpoint[] = [...TASK_STEPS.primary, ...TASK_STEPS.worker]
+const ELSEWHERE = [...AT_NODE, ...ON_LEASE, ...IN_BACKUPS, ...IN_UPKEEP, ...IN_TASKS]
+const AT_PRIMARY = FAILPOINTS.filter((name) => !ELSEWHERE.includes(name))
 /** Steps of a node that stores the bytes of a download in its cache. */
 const IN_CACHE: Failpoint[] = ['pack-created', 'pack-written', 'bytes-synced', 'blob-renamed', 'names-synced']
 const LARGE = 300_000

@@ -12,7 +12,7 @@ import { built, fails, missing, succeeds } from '../clients/client.js'
 
 const CHART = join(packageRoot(), 'deploy', 'kubernetes')
 const EVERYTHING = [
-  'bucket=s3://files/cairn,backup=s3://backups/cairn,primary.replicas=3',
+  'bucket=s3://files/cairn,backup=s3://backups/cairn,primary.replicas=3,workers.replicas=2',
   'primary.url=https://registry.example:8443,ingress.enabled=true,gateways[0].name=public',
   'mirror.enabled=true,mirror.configure=k3s,maintenance=true,configuration=repositories: []',
   'primary.settings.CAIRN_MAX_UPLOAD_BYTES=100000000000,primary.settings.CAIRN_BREAK_GLASS=$(HOME)',
@@ -50,6 +50,24 @@ for (const helm of [built('helm'), built('helm-4')])
       }
       assert.deepEqual(await render(''), [false, false, false, false])
       assert.deepEqual(await render(',mirror.strict=true'), [true, true, true, true])
+    })
+
+    it('runs further workers with the settings of the primaries, and only with a bucket', async () => {
+      const values =
+        'workers.replicas=3,primary.settings.CAIRN_STORAGE_ALLOW=10.0.0.0/8,workers.pod.priorityClassName=low'
+      const text = await succeeds(helm, template(`bucket=s3://files/cairn,${values}`), { cwd: home, home })
+      const { replicas, template: pod } = parseAllDocuments(text)
+        .map((document) => document.toJS())
+        .find((one) => one?.kind === 'Deployment' && one.metadata.name === 'cairn-worker').spec
+      const [{ args, env, livenessProbe }] = pod.spec.containers
+      assert.deepEqual([replicas, args, livenessProbe, pod.spec.priorityClassName], [3, ['worker'], undefined, 'low'])
+      assert.ok(JSON.stringify(env).includes('{"name":"CAIRN_STORAGE_ALLOW","value":"10.0.0.0/8"}'))
+      assert.deepEqual(pod.spec.volumes[0].secret.items, [{ key: 'database-url', path: 'database-url' }])
+      assert.equal(text.match(/priorityClassName/g)?.length, 1, 'the primaries keep their own pods')
+      assert.match(
+        await fails(helm, template(values), { cwd: home, home }),
+        /Further workers read the files from a bucket/,
+      )
     })
 
     it('passes on values unchanged, and names only settings that exist', async () => {

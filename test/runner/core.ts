@@ -6,6 +6,7 @@ export const CORE: Readonly<Record<string, string>> = {
   'a malformed request or package': 'bad-inputs/packages',
   'a damaged input to a reader': 'fuzz/readers',
   'a process is killed': 'faults/crash',
+  'a worker dies or hangs': 'faults/workers',
   'a disk is full': 'faults/disk-full',
   'stored bytes are damaged': 'faults/packs',
   'the database goes away': 'faults/postgres',

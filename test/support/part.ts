@@ -21,7 +21,7 @@ process.send?.({ url: running.url })
 async function primary(): Promise<RunningPart> {
   const { startPrimary } = await import('../../primary/main.js')
   const { workerProcesses } = await import('../../deploy/workers.js')
-  const given = JSON.parse(settings) as PrimarySettings & { workerMemory?: number }
+  const given = JSON.parse(settings) as PrimarySettings & { workerMemory?: number; version?: string }
   const start = workerProcesses({ formats: [], workerMemory: given.workerMemory ?? 1024 ** 3 })
   const startWorker: typeof start = (setup) => {
     const line = start(setup)
@@ -29,7 +29,7 @@ async function primary(): Promise<RunningPart> {
     delete process.env.CAIRN_FAILPOINT
     return line
   }
-  return startPrimary(given, { root: packageRoot(), version: VERSION, startWorker })
+  return startPrimary(given, { root: packageRoot(), version: given.version ?? VERSION, startWorker })
 }
 
 async function node(): Promise<RunningPart> {

@@ -26,6 +26,17 @@ spec:
     - ports: [{ port: 9080 }]
       from: {{ concat (list $primaries $nodes) .otherNodes | toJson }}
   egress: [{}]
+{{- if ($.Values.workers).replicas }}
+---
+# Workers reach the database and the bucket, and nothing reaches them.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "cairn.metadata" (list $ "worker") | nindent 2 }}
+spec:
+  podSelector: {{ (include "cairn.peer" (list $ "worker") | fromJson).podSelector | toJson }}
+  policyTypes: [Ingress, Egress]
+  egress: [{}]
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -10,7 +10,7 @@ export interface WorkerSetup {
   /** A folder for the worker alone. */
   folder: string
   /** A further worker reads the bucket itself. undefined: this is the primary's own worker. */
-  storage?: StorageSettings | undefined
+  storage?: Pick<StorageSettings, 'allow' | 'cacheBytes'> | undefined
 }
 
 export type StartWorker = (setup: WorkerSetup) => WorkerLine

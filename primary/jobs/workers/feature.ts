@@ -73,6 +73,7 @@ export const workersFeature = feature({
   observe: ({ workers }, metrics) => {
     const sum = (of: 'tasks' | 'residentBytes') => workers.sessions.reduce((all, session) => all + session[of], 0)
     metrics.gauge('cairn_workers', 'Worker processes that run.', () => workers.sessions.length)
+    metrics.gauge('cairn_further_workers', 'Workers on further machines that take tasks.', () => workers.further.length)
     metrics.gauge('cairn_worker_tasks', 'Tasks that workers are doing.', () => sum('tasks'))
     metrics.gauge('cairn_worker_resident_bytes', 'Memory of all workers together.', () => sum('residentBytes'))
     metrics.gauge('cairn_workers_lost_total', 'Workers that died, hung or ran out of memory.', () => workers.losses)

@@ -16,7 +16,7 @@ export interface SessionParts {
   /** How long the worker may be silent. */
   patienceMs: number
   /** Supersedes the worker. Never rejects. `reason` is undefined if the worker was no longer needed. */
-  onEnded: (reason: string | undefined) => Promise<void>
+  onEnded: (reason: string | undefined, wasIdle: boolean) => Promise<void>
 }
 
 export const WORKER_LOST = 'worker_lost'
@@ -29,6 +29,7 @@ export class WorkerSession {
   readonly ready: Promise<unknown>
   /** Resolves when the worker is superseded. */
   readonly ended: Promise<void>
+  isReady = false
   /** The worker's memory in bytes, as it last reported it. */
   residentBytes = 0
   /** How long the worker has had no task. */
@@ -50,7 +51,12 @@ export class WorkerSession {
     void line.ended.then((reason) => this.end(reason))
     this.ended = this.#ending.promise.then((reason) => this.#supersede(reason))
     this.ready = this.#channel.call('prepare', [parts.pulse()])
-    this.ready.catch((error: Error) => this.end(`could not start: ${error.message}`))
+    this.ready.then(
+      () => {
+        this.isReady = true
+      },
+      (error: Error) => this.end(`could not start: ${error.message}`),
+    )
     void this.#watch()
   }
 
@@ -87,7 +93,7 @@ export class WorkerSession {
     this.#line.end()
     // A process that is stuck in the kernel outlives even SIGKILL.
     await Promise.race([this.#line.ended, delay(this.#parts.patienceMs, undefined, { ref: false })])
-    await this.#parts.onEnded(reason)
+    await this.#parts.onEnded(reason, this.isReady && this.tasks === 0)
     const sentence = `The worker ${this.name} ${reason ?? 'was ended'}`
     this.#channel.close(new RegistryError('unavailable', sentence, { code: WORKER_LOST }))
   }

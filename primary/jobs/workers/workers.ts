@@ -53,7 +53,7 @@ export class Workers {
 
   /** The number of workers that share the tasks which may run anywhere. */
   get count(): number {
-    return Math.max(1, this.#further.size)
+    return Math.max(1, this.further.length)
   }
 
   /** Throws what the task throws, and `unavailable` with the code `worker_lost` if its worker was superseded. */
@@ -119,10 +119,14 @@ export class Workers {
     await Promise.all([this.#own, ...this.#further.values()].map(async (session) => session?.ended))
   }
 
-  /** Further workers come first, since they leave the processor of the primary to its requests. One that has never answered gets nothing. */
+  /** The further workers that take tasks. */
+  get further(): WorkerSession[] {
+    return [...this.#further.values()].filter(({ isOpen, isReady }) => isOpen && isReady)
+  }
+
+  /** Further workers come first, since they leave the processor of the primary to its requests. */
   #leastBusy(): WorkerSession | undefined {
-    const answering = [...this.#further.values()].filter(({ isOpen, residentBytes }) => isOpen && residentBytes > 0)
-    return answering.toSorted((a, b) => a.tasks - b.tasks)[0]
+    return this.further.toSorted((a, b) => a.tasks - b.tasks)[0]
   }
 
   async #ownWorker(): Promise<WorkerSession> {
@@ -145,8 +149,9 @@ export class Workers {
 
   #begin(id: string, name: string, line: WorkerLine): WorkerSession {
     const { log } = this.#parts
-    const onEnded = async (reason: string | undefined): Promise<void> => {
-      if (reason !== undefined && this.#isOpen) {
+    const onEnded = async (reason: string | undefined, wasIdle: boolean): Promise<void> => {
+      if (wasIdle && name !== OWN) log.info({ worker: name, reason }, 'a further worker has left')
+      else if (reason !== undefined && this.#isOpen) {
         this.losses++
         this.problem = `The worker ${name} ${reason}`
         log.warn({ worker: name, reason }, 'a worker was lost; its tasks will be repeated')

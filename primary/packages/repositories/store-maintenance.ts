@@ -7,6 +7,7 @@ import { z } from 'zod'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import type { PrimarySettings } from '../../../protocol/process/settings.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import type { ContentStore } from '../../../protocol/stores/blobs/store.js'
 import type { DeclaredState } from '../../database/declared-state.js'
 import { type JobData, type JobKind, jobKind } from '../../jobs/job.js'
 import type { Jobs } from '../../jobs/jobs.js'
@@ -24,7 +25,8 @@ const GRACE_MS = DAY_MS
 const FIRST_SCRUB_S = 600
 
 export interface StoreMaintenanceParts {
-  storage: Pick<PrimaryStorage, 'pool' | 'blobs' | 'ledger' | 'state' | 'pieceRequests'> & {
+  storage: Pick<PrimaryStorage, 'pool' | 'ledger' | 'state' | 'pieceRequests'> & {
+    blobs: ContentStore
     content: Pick<PrimaryStorage['content'], 'alarm'>
   }
   /** Whether a blob is wanted although no record refers to it. */
