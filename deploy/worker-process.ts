@@ -23,7 +23,11 @@ await runWorker(line, setup)
 async function yieldToPrimary(): Promise<void> {
   const priority = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL)
   for (const thread of await readdir('/proc/self/task').catch(() => [process.pid]))
-    setPriority(Number(thread), priority)
+    try {
+      setPriority(Number(thread), priority)
+    } catch {
+      // The thread has ended, or a sandbox forbids this. Jobs still rest while requests arrive.
+    }
   // A machine that runs out of memory ends this process first.
   await writeFile('/proc/self/oom_score_adj', '1000').catch(() => undefined)
 }

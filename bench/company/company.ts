@@ -2,6 +2,7 @@
  * A running company: a primary with the data of a plan, and one node. The data is generated once for each directory, so a directory that
  * is kept starts again within seconds. It also keeps whatever earlier runs have added.
  */
+
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BEHIND } from '../../primary/protection/who-uses/gaps.js'
@@ -11,6 +12,7 @@ import { untilIdle } from '../rig/fleet-state.js'
 import { get, metric } from '../rig/rest.js'
 import { queryStopped } from '../rig/stopped-database.js'
 import { until } from '../rig/until.js'
+import { withWorker } from '../rig/worker.js'
 import { fleetSteps } from './people.js'
 import { type CompanyPlan, type CompanySizes, history, planCompany } from './plan.js'
 import { type CompanyWriter, writeInto } from './writer.js'
@@ -72,7 +74,7 @@ export async function openCompany(context: Context, dir: string, sizes: CompanyS
 
 /** Waits for the checks that a node makes after its start, which take minutes at a million versions, and for all other background work. */
 export async function untilQuiet({ cairn }: Company): Promise<void> {
-  await untilIdle([await cairn.primaryPid(), await cairn.nodePid(0)])
+  await untilIdle([...(await withWorker(await cairn.primaryPid())), await cairn.nodePid(0)])
 }
 
 /** Restarts the company with a node that has no files in its cache. */

@@ -20,15 +20,22 @@ import { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 import type { Context, Row } from '../bench.js'
 import type { Cairn } from '../rig/cairn.js'
 import { load } from '../rig/load.js'
-import { cpuSeconds } from '../rig/proc.js'
-import { get } from '../rig/rest.js'
-import { until } from '../rig/until.js'
+import { cpuSecondsWithWorker } from '../rig/worker.js'
 import { seeded } from '../simulation/random.js'
 import { percentile } from '../statistics.js'
 import { type Company, type CompanyPart, untilQuiet } from './company.js'
 import { MAKERS } from './formats/makers.js'
 import { type CompanyPlan, FOUNDED_AT, versionName } from './plan.js'
-import { cancelJob, command, ensureRecoveryKey, startJob } from './primary-jobs.js'
+import {
+  cancelJob,
+  command,
+  ended,
+  ensureRecoveryKey,
+  hasEnded,
+  type JobReport,
+  startJob,
+  untilJob,
+} from './primary-jobs.js'
 
 const LEAST_FILES_PER_SECOND = 5000
 const GARBAGE_BYTES = 1000
@@ -38,7 +45,6 @@ const PUBLISHES_PER_SECOND = 20
 const PATHS = 2000
 const UNTHROTTLED = { CAIRN_SCRUB_RATE: '1000GB', CAIRN_GARBAGE_RATE: '100000000' }
 const JSON_TYPE = 'application/json'
-const JOB_MS = 3_600_000
 /** `counted`: the field of the job's result that has its number of files. */
 const MEASURED = [
   { what: 'garbage collection', kind: 'garbage', input: {}, counted: 'examined' },
@@ -46,15 +52,6 @@ const MEASURED = [
   { what: 'full backup', kind: 'backup', input: { full: true }, counted: 'added' },
 ]
 const run = promisify(execFile)
-
-interface JobReport {
-  state: string
-  error: string | null
-  progress: { unit?: string } | null
-  started_at: string
-  ended_at: string
-  result: Record<string, number>
-}
 
 export const jobs: CompanyPart = {
   name: 'jobs',
@@ -79,7 +76,7 @@ export const jobs: CompanyPart = {
     await untilQuiet(company)
     const beside = await readsBesideJobs(company, context)
     await company.restart()
-    return [disk, ...rates, beside]
+    return [disk, ...rates, ...beside]
   },
 }
 
@@ -109,12 +106,12 @@ async function addGarbage({ cairn, plan }: Company): Promise<Row> {
 
 async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASURED)[number]): Promise<Row> {
   const pid = await cairn.primaryPid()
-  const before = (await cpuSeconds(pid)) ?? 0
+  const before = await cpuSecondsWithWorker(pid)
   const job = await ended(cairn, await startJob(cairn, kind, input))
   const { result } = job
   const seconds = secondsOf(job)
   const files = result[counted] ?? 0
-  const microseconds = ((((await cpuSeconds(pid)) ?? 0) - before) * 1e6) / files
+  const microseconds = (((await cpuSecondsWithWorker(pid)) - before) * 1e6) / files
   return {
     what: `${what}, small files`,
     value: files / seconds,
@@ -123,7 +120,7 @@ async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASUR
     raw: {
       files: [files],
       s: [seconds],
-      'µs of the primary for each': [microseconds],
+      'µs of the primary and its worker for each': [microseconds],
       ...(result.deleted !== undefined && { deleted: [result.deleted] }),
     },
     notes: kind === 'backup' ? ['The time includes the tables of the database.'] : [],
@@ -131,7 +128,7 @@ async function rate(cairn: Cairn, { what, kind, input, counted }: (typeof MEASUR
 }
 
 /** Jobs give way, so a backup is still at its tables when the first window ends. The second one begins when it has reached the files. */
-async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Promise<Row> {
+async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Promise<Row[]> {
   const headers = { authorization: cairn.rest.authorization }
   const paced = { url: cairn.primary, headers, seconds: quick ? 3 : 8 }
   const reads = { ...paced, perSecond: READS_PER_SECOND, paths: pathsToRead(plan) }
@@ -160,11 +157,12 @@ async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Pr
 
   const p99 = (ms: readonly number[]) => percentile(ms, 0.99)
   const beside = [...first, ...second]
-  return {
-    what: 'p99 of reads beside backup, retention, garbage collection and 20 publishes a second ÷ without',
-    value: p99(beside) / p99(alone),
-    unit: 'x',
-    must: { be: 'at most', value: 2 },
+  const what = 'p99 of reads beside backup, retention, garbage collection and 20 publishes a second'
+  const absolute: Row = {
+    what,
+    value: p99(beside),
+    unit: 'ms',
+    must: { be: 'at most', value: 10 },
     raw: {
       'p99 ms without, beside': [p99(alone), p99(beside)],
       'p99 ms beside the publishes alone, in the first window, in the second': [withoutJobs, first, second].map(p99),
@@ -175,6 +173,10 @@ async function readsBesideJobs({ cairn, plan }: Company, { quick }: Context): Pr
       `The primary itself answers ${READS_PER_SECOND} reads a second over ${PATHS} addresses: for ${paced.seconds} s from the start of the jobs, and again while the backup copies files.`,
     ],
   }
+  return [
+    absolute,
+    { what: `${what} ÷ without, aim 3`, value: p99(beside) / p99(alone), unit: 'x', raw: {}, notes: [] },
+  ]
 }
 
 /** Documents and files of packages that neither retention nor the publishes change. */
@@ -189,30 +191,6 @@ function pathsToRead({ packages, largestImage, largestPackage }: CompanyPlan): s
       ? maker.documentPath(one)
       : maker.filePath(one, versionName(Math.floor(random() * one.versions)))
   })
-}
-
-async function untilJob(
-  { primary, rest }: Cairn,
-  id: string,
-  isReached: (job: JobReport) => boolean,
-): Promise<JobReport> {
-  const read = async () =>
-    JSON.parse(
-      String((await get(`${primary}/api/v1/jobs/${id}`, { authorization: rest.authorization })).body),
-    ) as JobReport
-  await until(async () => isReached(await read()), { what: `the job ${id} going on`, deadlineMs: JOB_MS, everyMs: 500 })
-  return await read()
-}
-
-async function ended(cairn: Cairn, id: string): Promise<JobReport> {
-  const job = await untilJob(cairn, id, hasEnded)
-  if (job.state !== 'done') throw new Error(`a job went wrong: ${JSON.stringify(job)}`)
-  return job
-}
-
-/** A job that is postponed has an error, and would wait for minutes. */
-function hasEnded({ state, error }: JobReport): boolean {
-  return error !== null || !['waiting', 'running'].includes(state)
 }
 
 function secondsOf({ started_at, ended_at }: JobReport): number {

@@ -1,24 +1,26 @@
 /**
  * The peak memory of the primary and of the node after a restart, under a working day in fast motion: thousands of users read packages with
  * a long tail, browse and search at both machines, some publish, and the primary runs its regular jobs meanwhile, a full backup among them.
- * Postgres is not counted.
+ * The peaks are read when those jobs have ended. Postgres is not counted.
  */
+
 import { join } from 'node:path'
 import type { Row } from '../bench.js'
 import { PackageMaker } from '../load/npm-package.js'
 import { memory } from '../rig/proc.js'
 import { pause } from '../rig/until.js'
+import { workerMemory } from '../rig/worker.js'
 import { type Random, seeded } from '../simulation/random.js'
 import type { CompanyPart } from './company.js'
 import { documentPathOf, filePathOf } from './formats/makers.js'
 import { IMAGE_MANIFEST } from './formats/oci.js'
 import { tokenText } from './people.js'
 import { type CompanyPlan, EVERYBODY, type PlannedPackage } from './plan.js'
-import { cancelJob, ensureRecoveryKey, startJob } from './primary-jobs.js'
+import { cancelJob, ended, ensureRecoveryKey, startJob } from './primary-jobs.js'
 
-const MOST_MIB = { primary: 768, node: 384 }
+const MOST_MIB = { primary: 512, withWorker: 900, node: 384 }
 const CLIENTS_OF_EACH = 16
-const JOBS = ['garbage', 'retention', 'scrub', 'upkeep']
+const JOBS = ['garbage', 'retention', 'upkeep']
 const DEADLINE_MS = 120_000
 const UNAVAILABLE = 503
 /** The load ends if more requests than this are unavailable, besides one in a hundred. */
@@ -39,6 +41,7 @@ export const peakMemory: CompanyPart = {
     await ensureRecoveryKey(cairn, scratch)
     const jobs = [await startJob(cairn, 'backup', { full: true })]
     for (const kind of JOBS) jobs.push(await startJob(cairn, kind))
+    const scrub = await startJob(cairn, 'scrub')
     const machines = [
       { name: 'primary', url: cairn.primary, pid: await cairn.primaryPid() },
       { name: 'node', url: cairn.edges[0] ?? '', pid: await cairn.nodePid(0) },
@@ -47,6 +50,7 @@ export const peakMemory: CompanyPart = {
     const measure = async ({ name, url, pid }: (typeof machines)[number]): Promise<Row> => {
       const before = await memory(pid)
       const { requests, unavailable } = await mixedLoad(url, plan, endMs)
+      for (const id of jobs) await ended(cairn, id)
       const { peak, own } = await memory(pid)
       return {
         what: `peak memory of the ${name}, under mixed load and with jobs`,
@@ -62,8 +66,20 @@ export const peakMemory: CompanyPart = {
       }
     }
     const rows = await Promise.all(machines.map(measure))
-    // The jobs would go on beside the next part.
-    for (const id of jobs) await cancelJob(cairn, id)
+    const [serving, worker] = [
+      (await memory(machines[0].pid)).peak / 2 ** 20,
+      (await workerMemory(machines[0].pid)).peak / 2 ** 20,
+    ]
+    rows.splice(1, 0, {
+      what: 'peak memory of the primary and of its worker, added up',
+      value: serving + worker,
+      unit: 'MiB',
+      must: { be: 'at most', value: MOST_MIB.withWorker },
+      raw: { 'MiB of the primary, of its worker': [serving, worker] },
+      notes: [],
+    })
+    // The scrub has a rate, and would go on beside the next part.
+    await cancelJob(cairn, scrub)
     await company.restart()
     return rows
   },

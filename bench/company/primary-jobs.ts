@@ -1,10 +1,23 @@
 /** Starts the primary's jobs, and prepares it for backups, as an administrator would. */
+
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type Cairn, PROGRAM } from '../rig/cairn.js'
+import { get } from '../rig/rest.js'
+import { until } from '../rig/until.js'
 
+const JOB_MS = 3_600_000
 const run = promisify(execFile)
+
+export interface JobReport {
+  state: string
+  error: string | null
+  progress: { unit?: string } | null
+  started_at: string
+  ended_at: string
+  result: Record<string, number>
+}
 
 /** Returns the id of the job. */
 export async function startJob({ primary, rest }: Cairn, kind: string, input: object = {}): Promise<string> {
@@ -21,6 +34,30 @@ export async function startJob({ primary, rest }: Cairn, kind: string, input: ob
 /** Does nothing to a job that has ended. */
 export async function cancelJob({ rest }: Cairn, id: string): Promise<void> {
   await rest.send('POST', `/api/v1/jobs/${id}/cancel`, Buffer.from('{}'), 'application/json')
+}
+
+export async function untilJob(
+  { primary, rest }: Cairn,
+  id: string,
+  isReached: (job: JobReport) => boolean,
+): Promise<JobReport> {
+  const read = async () =>
+    JSON.parse(
+      String((await get(`${primary}/api/v1/jobs/${id}`, { authorization: rest.authorization })).body),
+    ) as JobReport
+  await until(async () => isReached(await read()), { what: `the job ${id} going on`, deadlineMs: JOB_MS, everyMs: 500 })
+  return await read()
+}
+
+export async function ended(cairn: Cairn, id: string): Promise<JobReport> {
+  const job = await untilJob(cairn, id, hasEnded)
+  if (job.state !== 'done') throw new Error(`a job went wrong: ${JSON.stringify(job)}`)
+  return job
+}
+
+/** A job that is postponed has an error, and would wait for minutes. */
+export function hasEnded({ state, error }: JobReport): boolean {
+  return error !== null || !['waiting', 'running'].includes(state)
 }
 
 /** Creates the key that backups need, with its file in `folder`. A key of an earlier run stays in use. */

@@ -1,4 +1,5 @@
 /** A full backup and a restore of a gibibyte of files, and an incremental backup after 1,000 publishes in a registry of 100,000 versions. */
+
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readdir, rm, stat } from 'node:fs/promises'
@@ -10,6 +11,7 @@ import { type Cairn, PROGRAM, startCairn } from '../rig/cairn.js'
 import { canDumpAndCopy, DUMP_MISSING, dumpAndCopy, restoreDump } from '../rig/dump-and-copy.js'
 import { memory } from '../rig/proc.js'
 import { get } from '../rig/rest.js'
+import { workerMemory } from '../rig/worker.js'
 import { median, type Pairs, pairs } from '../statistics.js'
 
 export const backups: Bench = {
@@ -48,7 +50,7 @@ async function run({ rig, quick, say }: Context): Promise<Row[]> {
   for (let n = 0; n < FILES / share; n++)
     await cairn.rest.put(`/repository/generic-local/f${n}`, randomBytes(FILE_BYTES))
 
-  const idle = (await memory(await cairn.primaryPid())).rss
+  const idle = await residentBytes(cairn)
   const first = await backup(cairn, true)
   const compared = (await canDumpAndCopy())
     ? await compare({ cairn, place, key, scratch: await rig.directory(), count: quick ? 1 : PAIRS, say })
@@ -112,7 +114,7 @@ async function backup(cairn: Cairn, isFull: boolean): Promise<{ seconds: number;
   let job = (await reply.json()) as Job
   let most = 0
   while ((job.state === 'running' || job.state === 'waiting') && job.error === null) {
-    most = Math.max(most, (await memory(await cairn.primaryPid())).rss)
+    most = Math.max(most, await residentBytes(cairn))
     job = JSON.parse((await get(`${cairn.primary}/api/v1/jobs/${job.id}`, headers)).body.toString()) as Job
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
@@ -197,4 +199,10 @@ async function sizeOf(folder: string): Promise<number> {
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true }))
     if (entry.isFile()) bytes += (await stat(join(entry.parentPath, entry.name))).size
   return bytes
+}
+
+/** The primary and its worker together. */
+async function residentBytes(cairn: Cairn): Promise<number> {
+  const pid = await cairn.primaryPid()
+  return (await memory(pid)).rss + (await workerMemory(pid)).rss
 }

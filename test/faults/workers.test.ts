@@ -135,7 +135,7 @@ describe('the primary and its own worker', () => {
     const sentence = /needed more than the 16 MiB that CAIRN_WORKER_MEMORY allows/
     assert.match(String((await jobWhen(fleet, id, (job) => job.error !== null)).error), sentence)
     await assertServes('memory')
-    assert.match(JSON.stringify(await fleet.api('GET', '/api/v1/admin/doctor')), sentence)
+    assert.match(JSON.stringify(await fleet.api('POST', '/api/v1/doctor', {})), sentence)
     await fleet.api('POST', `/api/v1/jobs/${id}/cancel`, {})
     await jobWhen(fleet, id, ({ state }) => state === 'cancelled')
     await restart()

@@ -34,7 +34,7 @@ export async function withOldVersions({ primary, admin, api }: WorkingFleet, key
   await api('POST', '/api/v1/repositories', { key, format: 'npm', is_public: true })
   for (const name of ['left', 'right'])
     await publishNpm({ primaryUrl: primary.url, admin }, key, name, '1.0.0', '1.0.1', '1.0.2')
-  await api('PUT', `/api/v1/repositories/${key}/retention`, { rules: [{ name: 'old', newest: 1 }] })
+  await api('PUT', `/api/v1/repositories/${key}/retention`, { rules: [{ name: 'old', keep_newest: 1 }] })
 }
 
 export async function startRetention({ api }: WorkingFleet, repository: string): Promise<string> {
