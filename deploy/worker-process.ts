@@ -1,4 +1,5 @@
-/** The process of a worker (primary/jobs/workers/child.ts). Its arguments are the files of format modules. */
+/** The process of a worker (primary/jobs/workers/child.ts). Its arguments are the version of its starter, and the files of format modules. */
+
 import { once } from 'node:events'
 import { readdir, writeFile } from 'node:fs/promises'
 import { constants, getPriority, setPriority } from 'node:os'
@@ -6,7 +7,15 @@ import { join } from 'node:path'
 import { parentLine, type WorkerSetup } from '../primary/jobs/workers/child.js'
 import { waitingRoom } from '../protocol/runtime/reading/waiting-room.js'
 import { loadFormats } from './format-modules/setting.js'
+import { programVersion } from './version.js'
 
+const [version, ...formats] = process.argv.slice(2)
+if (version !== programVersion()) {
+  process.stderr.write(
+    `cairn: The program was replaced by version ${programVersion()} while ${version} runs. Restart it\n`,
+  )
+  process.exit(1)
+}
 // Ctrl-C and service managers signal all processes at once. The primary first puts its jobs back, and then ends its worker.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined)
 const line = parentLine()
@@ -15,7 +24,7 @@ void line.ended.then(() => process.kill(process.pid, 'SIGKILL'))
 const [setup] = (await once(process, 'message')) as [WorkerSetup]
 await yieldToPrimary()
 await waitingRoom.useFolder(join(setup.folder, 'reading'))
-await loadFormats({ formats: process.argv.slice(2) })
+await loadFormats({ formats })
 const { runWorker } = await import('../primary/worker.js')
 await runWorker(line, setup)
 

@@ -55,7 +55,7 @@ describe('a session with a worker', () => {
     const session = new WorkerSession('one', near, {
       answers: {},
       pulse,
-      patienceMs: 500,
+      patienceMs: () => 500,
       onEnded: async () => undefined,
     })
     return { session, channel }
@@ -181,6 +181,21 @@ describe('workers and the database', () => {
     await table.add({ id: randomUUID(), name: 'old', edition: 'Cairn 1' })
     await workers.tend(true)
     assert.deepEqual([workers.sessions, workers.refused.map(({ name }) => name)], [[], ['old']])
+  })
+
+  it('a worker that is silent is replaced long before its time while something urgent waits for it', async (t) => {
+    const workers = new Workers({
+      ...{ table: new WorkerTable(database.pool), pulse, answers: {}, patienceMs: 3_600_000, edition: 'any' },
+      startWorker: () => linePair()[0],
+      setup: { databaseUrl: database.url, folder: dir },
+      log: { info: () => undefined, warn: () => undefined },
+    })
+    t.after(() => workers.close())
+    const running = workers.run({ name: 'any', run: async () => undefined }, undefined, {
+      signal: t.signal,
+      answers: {},
+    })
+    await assert.rejects(workers.urgently(running), /has not answered for 3 seconds/)
   })
 
   it("a worker's memory is as new as each row that it has read, and waits for the primary's", async () => {

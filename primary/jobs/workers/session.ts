@@ -14,7 +14,7 @@ export interface SessionParts {
   answers: object
   pulse: () => PrimaryPulse
   /** How long the worker may be silent. */
-  patienceMs: number
+  patienceMs: () => number
   /** Supersedes the worker. Never rejects. `reason` is undefined if the worker was no longer needed. */
   onEnded: (reason: string | undefined, wasIdle: boolean) => Promise<void>
 }
@@ -92,7 +92,7 @@ export class WorkerSession {
   async #supersede(reason: string | undefined): Promise<void> {
     this.#line.end()
     // A process that is stuck in the kernel outlives even SIGKILL.
-    await Promise.race([this.#line.ended, delay(this.#parts.patienceMs, undefined, { ref: false })])
+    await Promise.race([this.#line.ended, delay(this.#parts.patienceMs(), undefined, { ref: false })])
     await this.#parts.onEnded(reason, this.isReady && this.tasks === 0)
     const sentence = `The worker ${this.name} ${reason ?? 'was ended'}`
     this.#channel.close(new RegistryError('unavailable', sentence, { code: WORKER_LOST }))
@@ -111,7 +111,7 @@ export class WorkerSession {
 
   /** Time is counted in beats, so that a primary that was paused itself does not blame its workers. */
   async #watch(): Promise<void> {
-    const { patienceMs, pulse } = this.#parts
+    const { pulse } = this.#parts
     /** undefined: the last pulse was answered. */
     let silentMs: number | undefined
     const onAnswer = (bytes: unknown): void => {
@@ -123,6 +123,7 @@ export class WorkerSession {
       if (silentMs === undefined) this.#channel.call('pulse', [pulse()]).then(onAnswer, onAnswer)
       silentMs ??= 0
       await delay(beatMs, undefined, { ref: false })
+      const patienceMs = this.#parts.patienceMs()
       if (this.tasks === 0) this.idleMs += beatMs
       if (silentMs !== undefined) silentMs += beatMs
       if (silentMs > patienceMs) this.end(`has not answered for ${patienceMs / 1000} seconds`)

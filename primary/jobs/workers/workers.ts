@@ -15,7 +15,9 @@ import { type SessionParts, WorkerSession } from './session.js'
 import type { WorkerTask } from './task.js'
 import type { ListedWorker, WorkerTable } from './worker-table.js'
 
-export interface WorkersParts extends Omit<SessionParts, 'onEnded'> {
+export interface WorkersParts extends Pick<SessionParts, 'answers' | 'pulse'> {
+  /** How long a worker may be silent. */
+  patienceMs: number
   table: WorkerTable
   startWorker: StartWorker
   setup: Omit<WorkerSetup, 'id'>
@@ -25,6 +27,7 @@ export interface WorkersParts extends Omit<SessionParts, 'onEnded'> {
 
 const OWN = 'of the primary'
 const IDLE_MS = 300_000
+const URGENT_PATIENCE_MS = 3_000
 
 export class Workers {
   /** The number of workers that have died, hung or run out of memory since the start. */
@@ -40,6 +43,7 @@ export class Workers {
   #fencing: Promise<void> | undefined
   #own: WorkerSession | undefined
   #starting: Promise<WorkerSession> | undefined
+  #urgent = 0
   #isOpen = true
 
   constructor(parts: WorkersParts) {
@@ -74,6 +78,16 @@ export class Workers {
   async prepare(): Promise<void> {
     await this.fence()
     await (this.#leastBusy() ?? (await this.#ownWorker())).ready
+  }
+
+  /** For what must not wait long for a worker that hangs, such as a block: while `waiting` is pending, silent workers are replaced sooner. */
+  async urgently<T>(waiting: Promise<T>): Promise<T> {
+    this.#urgent++
+    try {
+      return await waiting
+    } finally {
+      this.#urgent--
+    }
   }
 
   /** Supersedes the workers that have ended, if the database could not be told before. No task begins until that has succeeded. */
@@ -160,6 +174,8 @@ export class Workers {
       this.#further.delete(id)
       await this.fence().catch((error: unknown) => log.warn(errorFields(error), 'a worker is not superseded yet'))
     }
-    return new WorkerSession(name, line, { ...this.#parts, onEnded })
+    const patienceMs = (): number =>
+      Math.min(this.#parts.patienceMs, this.#urgent > 0 ? URGENT_PATIENCE_MS : Number.POSITIVE_INFINITY)
+    return new WorkerSession(name, line, { ...this.#parts, patienceMs, onEnded })
   }
 }

@@ -39,7 +39,7 @@ interface DependencyRecords extends HoldingsParts {
 
 export interface DependencyIndexParts extends DependencyRecords {
   logReader: Pick<LogReader, 'project'>
-  workers: Pick<Workers, 'run' | 'prepare'>
+  workers: Pick<Workers, 'run' | 'prepare' | 'urgently'>
   /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
   nowMs: () => number
@@ -84,8 +84,10 @@ export const dependenciesTask = projectionTask<ReadScopes, DependencyAsks>(NAME,
 
 export class DependencyIndex {
   readonly follower: Follower
+  readonly #workers: DependencyIndexParts['workers']
 
   constructor(parts: DependencyIndexParts) {
+    this.#workers = parts.workers
     let retryAtMs = 0
     const isRetryDue = (): boolean => {
       if (parts.nowMs() < retryAtMs) return false
@@ -111,6 +113,11 @@ export class DependencyIndex {
   /** Processes all changes up to now. Sends no query if there are none. */
   catchUp(): Promise<void> {
     return this.follower.catchUp()
+  }
+
+  /** Like `catchUp`, for a block, which must not wait for a worker that hangs. */
+  catchUpUrgently(): Promise<void> {
+    return this.#workers.urgently(this.catchUp())
   }
 }
 

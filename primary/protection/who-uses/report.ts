@@ -51,7 +51,7 @@ export interface UseReportParts extends UseGapParts {
   metadata: Metadata
   gate: Gate
   registry: Pick<Registry, 'members' | 'recorded'>
-  dependencies: Pick<DependencyIndex, 'catchUp'>
+  dependencies: Pick<DependencyIndex, 'catchUp' | 'catchUpUrgently'>
   inventory: Inventory
   lockFiles: SavedLockFiles
   usedNames: NearMissParts['usedNames']

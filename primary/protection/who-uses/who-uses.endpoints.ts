@@ -155,7 +155,7 @@ export function whoUsesEndpoints(parts: WhoUsesEndpointParts) {
             `No repository has ${body.q} yet, so nothing was blocked. Name the image by its digest`,
           )
         if (question.packages.some(({ format }) => format.advisories?.distribution))
-          await whoUses.dependencies.catchUp()
+          await whoUses.dependencies.catchUpUrgently()
         const { stored } = await findUses(whoUses, question, visibleTo(whoUses, principal), MOST)
         const { reason, only_reports: onlyReports } = body
         if (onlyReports) note.only_reports = true
