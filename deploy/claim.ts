@@ -14,7 +14,7 @@ import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
 
-export type PartName = 'primary' | 'worker' | 'node'
+export type PartName = 'primary' | 'node'
 
 export interface Claim {
   /** Removes the pid file, and ends the lock. */
@@ -35,7 +35,7 @@ const STORE = 'store'
 const IN_USE = 'data_in_use'
 
 /** Throws `unavailable` if another process uses the data, `invalid` if this program cannot use it. */
-export function claim(data: string, part: PartName): Promise<Claim> {
+export function claim(data: string, part: PartName | 'worker'): Promise<Claim> {
   return claimData(
     data,
     (owner) => refuseOthers(owner, data, part),
@@ -203,7 +203,7 @@ async function refuseRunning(data: string): Promise<void> {
     throw inUse(`Cairn runs on ${data.replace(/\/up$/, '')} already, as process ${pid}; end that first (kill ${pid})`)
 }
 
-function refuseOthers(owner: string | undefined, data: string, part: PartName): void {
+function refuseOthers(owner: string | undefined, data: string, part: PartName | 'worker'): void {
   if (owner === RESTORE) throw new RegistryError('invalid', `A restore into ${data} was interrupted; run it again`)
   if (owner !== undefined && owner !== part)
     throw new RegistryError(
