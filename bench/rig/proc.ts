@@ -18,14 +18,14 @@ export async function cpuSeconds(pid: number): Promise<number | undefined> {
 
 /** CPU time in seconds of a family of processes (see `family`), including its members that have ended. */
 export async function familySeconds(text: string): Promise<number> {
-  const all = await Promise.all((await family(text)).map(stat))
-  const ticks = all.flatMap((fields = []) => fields.slice(USER_TICKS, CHILDREN_SYSTEM_TICKS + 1))
-  return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND
+  const all = await Promise.all((await family(text)).map(secondsWithEnded))
+  return all.reduce((sum, one) => sum + one, 0)
 }
 
-/** CPU time of the process's main thread in seconds. */
-export async function threadSeconds(pid: number): Promise<number> {
-  return Number((await readFile(`/proc/${pid}/task/${pid}/schedstat`, 'utf8')).split(' ')[0]) / 1e9
+/** CPU time in seconds of a process and of its children that have ended. */
+export async function secondsWithEnded(pid: number): Promise<number> {
+  const ticks = (await stat(pid))?.slice(USER_TICKS, CHILDREN_SYSTEM_TICKS + 1) ?? []
+  return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND
 }
 
 /** Resident memory in bytes, current and peak. `own`: the current part that is not mapped files, which the system can take back. */

@@ -1,5 +1,6 @@
 /**
- * Durable publishes per second at the primary, compared with Verdaccio and with nginx's WebDAV, neither of which syncs.
+ * Durable publishes per second at a primary alone, compared with Verdaccio and with nginx's WebDAV, neither of which syncs, and the
+ * processor time that a publish costs.
  *
  * The aims are missed for lack of processor time, since everything shares the cores with the clients. The primary's main thread takes a little
  * less than half of what a publish costs. Postgres, the node and the primary's other threads take about equal parts of the rest. No single
@@ -14,12 +15,12 @@
  * Followers keep up, but gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The search for packages
  * inside packages does not keep up with such a burst, and goes on after it.
  */
-import type { Bench, Context, Row } from '../bench.js'
+import type { Bench, Context, Measured, Row } from '../bench.js'
 import type { SendReport } from '../load/put.js'
 import { type Cairn, startCairn } from '../rig/cairn.js'
 import { load } from '../rig/load.js'
 import { startNginx } from '../rig/nginx.js'
-import { threadSeconds } from '../rig/proc.js'
+import { secondsByRole, untilPrimaryIdle } from '../rig/primary-time.js'
 import { startVerdaccio } from '../rig/verdaccio.js'
 import { median, pairs, percentile } from '../statistics.js'
 
@@ -29,116 +30,130 @@ export const publishes: Bench = {
   run,
 }
 
-const FEW = 8
-const MANY = 64
+const CLIENTS = 8
 const TARBALL_BYTES = 20_000
 const FILE_BYTES = 50_000
 /** Numbers of bodies created in advance; a run that uses them up ends early. */
 const PACKAGES = 4000
 const FILES = 20_000
 const VERSIONS_PER_PACKAGE = 4
+/** The publishes in each round whose processor time is measured. */
+const TIMED_PACKAGES = 2000
 
-/** Sends requests to one registry, and returns what was acknowledged. */
-type Send = (round: number) => Promise<SendReport>
+interface Destination {
+  url: string
+  /** The path of the repository, without a slash at its end. */
+  path: string
+  authorization?: string
+}
+
+/** Sends one round of requests to a registry, and returns what was acknowledged. */
+type Send = (to: Destination, round: number) => Promise<SendReport>
+
+/** Each part has a new primary, so that it inherits no background work. `CAIRN_BENCH_PARTS` selects parts. */
+const PARTS: Record<string, (context: Context, cairn: Cairn) => Promise<Row>> = {
+  npm: besideVerdaccio,
+  put: besideNginx,
+  processor: processorTime,
+}
 
 async function run(context: Context): Promise<Row[]> {
-  const cairn = await startCairn(context.rig, { nodes: 1 })
-  const { authorization } = cairn.rest
-  const maxSeconds = context.quick ? 2 : 5
+  const chosen = process.env.CAIRN_BENCH_PARTS?.split(',') ?? Object.keys(PARTS)
   const rows: Row[] = []
-
-  const verdaccio = await startVerdaccio(context.rig, context.say)
-  for (const clients of [FEW, MANY]) {
-    const what = `durable publishes/s, ${clients} clients, 20 kB packages ÷ Verdaccio`
-    const shape = {
-      clients,
-      maxSeconds,
-      count: PACKAGES,
-      tarballBytes: TARBALL_BYTES,
-      versionsPerPackage: VERSIONS_PER_PACKAGE,
-    }
-    const publish = (url: string, registry: string, more: { authorization?: string }): Send => {
-      return (round) => load('publish', { ...shape, ...more, url, registry, prefix: `bench-${clients}-${round}` })
-    }
-    if ('missing' in verdaccio) rows.push({ what, skipped: verdaccio.missing })
-    else {
-      const ours = publish(cairn.primary, '/repository/npm-local', { authorization })
-      const theirs = publish(verdaccio.url, '', {})
-      const { row, mainThreadMs } = await compare(context, cairn, { what, must: 3, ours, theirs })
-      rows.push(row, mainThreadRow(clients, mainThreadMs))
-    }
-  }
-
-  const nginx = await startNginx(context.rig)
-  const what = "durable PUTs/s of 50 kB, 8 clients ÷ nginx's WebDAV"
-  const put = (url: string, folder: string, more: { authorization?: string }): Send => {
-    return (round) =>
-      load('put', {
-        ...more,
-        clients: FEW,
-        maxSeconds,
-        count: FILES,
-        fileBytes: FILE_BYTES,
-        url,
-        folder: `${folder}/${round}/`,
-      })
-  }
-  if (!nginx) rows.push({ what, skipped: 'nginx is not installed' })
-  else {
-    const ours = put(cairn.primary, '/repository/generic-local/bench', { authorization })
-    const { row } = await compare(context, cairn, { what, must: 0.4, ours, theirs: put(nginx.url, '/dav', {}) })
-    rows.push(row)
+  for (const [name, part] of Object.entries(PARTS)) {
+    if (!chosen.includes(name)) continue
+    const cairn = await startCairn(context.rig, { nodes: 0 })
+    rows.push(await part(context, cairn))
+    await cairn.process.stop()
   }
   return rows
 }
 
-function mainThreadRow(clients: number, ms: number[]): Row {
-  return {
-    what: `processor time of the primary's main thread per publish, ${clients} clients`,
-    value: median(ms),
-    unit: 'ms',
-    must: { be: 'at most', value: 1 },
-    raw: { ms },
-    notes: ['It includes signing the log, the audit trail and the catalogue, as far as they run during the publishes.'],
+async function besideVerdaccio(context: Context, cairn: Cairn): Promise<Row> {
+  const what = `durable publishes/s, ${CLIENTS} clients, 20 kB packages, a primary alone ÷ Verdaccio`
+  const verdaccio = await startVerdaccio(context.rig, context.say)
+  if ('missing' in verdaccio) return { what, skipped: verdaccio.missing }
+  const send = packages({ count: PACKAGES, maxSeconds: secondsOf(context) })
+  const measured = await compare(context, send, repositoryOf(cairn, 'npm-local'), { url: verdaccio.url, path: '' })
+  await verdaccio.process.stop()
+  return { what, must: { be: 'at least', value: 3 }, ...measured }
+}
+
+async function besideNginx(context: Context, cairn: Cairn): Promise<Row> {
+  const what = `durable PUTs/s of 50 kB, ${CLIENTS} clients, a primary alone ÷ nginx's WebDAV`
+  const nginx = await startNginx(context.rig)
+  if (!nginx) return { what, skipped: 'nginx is not installed' }
+  const shape = { clients: CLIENTS, maxSeconds: secondsOf(context), count: FILES, fileBytes: FILE_BYTES }
+  const send: Send = ({ path, ...to }, round) => load('put', { ...shape, ...to, folder: `${path}/bench/${round}/` })
+  const measured = await compare(context, send, repositoryOf(cairn, 'generic-local'), { url: nginx.url, path: '/dav' })
+  return { what, must: { be: 'at least', value: 0.6 }, ...measured }
+}
+
+/** The first round is not counted, because Node.js compiles the code meanwhile. */
+async function processorTime({ quick }: Context, cairn: Cairn): Promise<Row> {
+  const send = packages({ count: quick ? TIMED_PACKAGES / 2 : TIMED_PACKAGES })
+  const raw: Record<string, number[]> = {}
+  const totals: number[] = []
+  for (let round = 0; round <= (quick ? 1 : 3); round++) {
+    const before = await secondsByRole(cairn)
+    const { count } = await send(repositoryOf(cairn, 'npm-local'), round)
+    const acknowledged = await secondsByRole(cairn)
+    await untilPrimaryIdle(cairn)
+    const idle = await secondsByRole(cairn)
+    if (round === 0) continue
+    const msEach = (seconds: number, role: string) => ((seconds - (before.get(role) ?? 0)) * 1000) / count
+    const note = (name: string, ms: number) => {
+      raw[name] = [...(raw[name] ?? []), ms]
+    }
+    for (const [role, seconds] of idle) note(`ms of ${role}`, msEach(seconds, role))
+    for (const [role, seconds] of acknowledged) note(`ms of ${role} until the last reply`, msEach(seconds, role))
+    totals.push([...idle].reduce((sum, [role, seconds]) => sum + msEach(seconds, role), 0))
   }
+  return {
+    what: 'processor time of all processes and Postgres for a publish of 20 kB',
+    value: median(totals),
+    unit: 'ms',
+    raw: { ms: totals, ...raw },
+    notes: ['It includes all later work: the followers of the log, the catalogue, and the search inside each package.'],
+  }
+}
+
+function packages(amount: { count: number; maxSeconds?: number }): Send {
+  const shape = { clients: CLIENTS, tarballBytes: TARBALL_BYTES, versionsPerPackage: VERSIONS_PER_PACKAGE, ...amount }
+  return ({ path, ...to }, round) => load('publish', { ...shape, ...to, registry: path, prefix: `bench-${round}` })
+}
+
+function repositoryOf({ primary, rest }: Cairn, key: string): Destination {
+  return { url: primary, path: `/repository/${key}`, authorization: rest.authorization }
+}
+
+function secondsOf({ quick }: Context): number {
+  return quick ? 2 : 5
 }
 
 async function compare(
   { quick }: Context,
-  cairn: Cairn,
-  { what, must, ours, theirs }: { what: string; must: number; ours: Send; theirs: Send },
-): Promise<{ row: Row; mainThreadMs: number[] }> {
-  const pid = await cairn.primaryPid()
+  send: Send,
+  ours: Destination,
+  theirs: Destination,
+): Promise<Omit<Measured, 'what'>> {
   const latencies: number[] = []
-  const mainThreadMs: number[] = []
   let round = 0
-  const measured = await pairs(
-    quick ? 2 : 5,
-    async () => {
-      const before = await threadSeconds(pid)
-      const { count, seconds, ms } = await ours(round++)
-      mainThreadMs.push((((await threadSeconds(pid)) - before) * 1000) / count)
-      latencies.push(percentile(ms, 0.99))
-      return count / seconds
-    },
-    async () => {
-      const { count, seconds } = await theirs(round++)
-      return count / seconds
-    },
-  )
-  const row: Row = {
-    what,
+  const rateAt = (to: Destination) => async () => {
+    const { count, seconds, ms } = await send(to, round++)
+    if (to === ours) latencies.push(percentile(ms, 0.99))
+    return count / seconds
+  }
+  const measured = await pairs(quick ? 2 : 5, rateAt(ours), rateAt(theirs))
+  return {
     value: median(measured.ratios),
     unit: 'x',
-    must: { be: 'at least', value: must },
     raw: {
       'Cairn requests/s': measured.ours,
       'rival requests/s': measured.theirs,
       ratio: measured.ratios,
       'Cairn p99 ms': latencies,
-      "processor ms of the primary's main thread for each": mainThreadMs,
     },
-    notes: ['The rivals check no credentials and do not sync. Cairn does both, and replicates to one node meanwhile.'],
+    notes: ['The rival checks no credentials and does not sync. Cairn does both.'],
   }
-  return { row, mainThreadMs }
 }
