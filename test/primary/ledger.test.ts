@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { append } from '../../primary/database/postgres/append.js'
 import { PostgresLedger } from '../../primary/database/postgres/ledger.js'
 import { PostgresRows } from '../../primary/database/postgres/rows.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'
@@ -58,6 +59,33 @@ describe('the ledger in Postgres', () => {
         Array.from({ length: 10 }, (_, i) => `folder/3999${i}`),
       )
       assert.ok((await blocksRead()) - before < 50)
+    } finally {
+      await client.query('rollback').finally(() => client.release())
+    }
+  })
+
+  it('a batch finds the rows that it replaces by their keys, also if the table was small when its plan was made', async () => {
+    const client = await database.pool.connect()
+    const count = async (query: string) => Number((await client.query(`select ${query} as n`)).rows[0].n)
+    const replace = async (names: string[]) => {
+      const { rows } = await client.query('select epoch::int, number::int from head')
+      const [number, bytes] = [rows[0].number + 1, Buffer.alloc(32)]
+      const entry = { number, scope: 'grown', at: new Date().toISOString(), salt: bytes, leaf: bytes, body: bytes }
+      const writes = names.map((name) => ({ key: rowKey('tag', 'grown', name, 'a'), number, value: { version: '2' } }))
+      assert.equal(await append(client, rows[0], [entry], writes, new Map()), true)
+    }
+    try {
+      await client.query('begin; analyze record')
+      await replace(['first'])
+      await client.query(`insert into record (kind, scope, name, sub, since, value)
+        select 'tag', 'grown', n, 'a', 1, '{}' from generate_series(10000, 29999) as n`)
+      const rowsRead = () =>
+        count(`pg_stat_get_xact_tuples_returned('record'::regclass) + (
+          select sum(pg_stat_get_xact_tuples_returned(indexrelid)) from pg_index where indrelid = 'record'::regclass)`)
+      const before = await rowsRead()
+      await replace(['10000', '20000', '29999'])
+      assert.ok((await rowsRead()) - before < 20)
+      assert.equal(await count(`(select count(*) from record where scope = 'grown' and until is not null)`), 3)
     } finally {
       await client.query('rollback').finally(() => client.release())
     }

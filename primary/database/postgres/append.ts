@@ -4,6 +4,7 @@
 import type pg from 'pg'
 import type { Position } from '../../../protocol/contract/records/changes.js'
 import type { RowKey, RowWrite } from '../../../protocol/contract/records/rows.js'
+import { binaryArray, textArray } from './binary-array.js'
 
 /** A row of the log. */
 export interface Appended {
@@ -17,9 +18,6 @@ export interface Appended {
 }
 
 const PARAMETERS = Array.from({ length: 22 }, (_, i) => `$${i + 1}`)
-/** The numbers by which Postgres knows these types. */
-const BYTEA = 17
-const TEXT = 25
 
 /**
  * `usage`: bytes by which each scope grows. `isNew`: true for keys that certainly have no row yet. Returns false if the log no longer ends at
@@ -51,10 +49,7 @@ export async function append(
       ...keyColumns(opened),
       opened.map((write) => write.number),
       opened.map((write) => write.until),
-      binaryArray(
-        opened.map((write) => Buffer.from(JSON.stringify(write.value))),
-        TEXT,
-      ),
+      textArray(opened.map((write) => JSON.stringify(write.value))),
       [...usage.keys()],
       [...usage.values()],
     ],
@@ -85,24 +80,6 @@ function spans(
     opened.push(row)
   }
   return { closed: [...closed.values()], opened }
-}
-
-/**
- * An array in the binary form of the wire protocol. The driver would write bytes in hexadecimal and escape each quote of a text, and the
- * server would have to undo both.
- */
-function binaryArray(items: readonly (Uint8Array | null)[], type = BYTEA): Buffer {
-  // One dimension, whether there are nulls, the type of the items, their number, and the index of the first one.
-  const header = [1, Number(items.includes(null)), type, items.length, 1]
-  const bytes = Buffer.allocUnsafe(items.reduce((size, item) => size + 4 + (item?.length ?? 0), header.length * 4))
-  let at = 0
-  for (const field of header) at = bytes.writeInt32BE(field, at)
-  for (const item of items) {
-    at = bytes.writeInt32BE(item?.length ?? -1, at)
-    if (item) bytes.set(item, at)
-    at += item?.length ?? 0
-  }
-  return bytes
 }
 
 function keyColumns(writes: RowWrite[]): string[][] {

@@ -51,8 +51,11 @@ export function userOptions(command: Command): { uid?: number; gid?: number } {
   }
 }
 
-/** English messages, since this program parses them, and none of the caller's PG… variables. */
+/**
+ * English messages, since this program parses them, and none of the caller's PG… variables. The primary's settings for the C library's
+ * allocator would make a server return its memory to the system after each statement, and fault it in again for the next.
+ */
 export function neutralEnvironment(): NodeJS.ProcessEnv {
-  const kept = Object.entries(process.env).filter(([name]) => !/^(PG|LC_|LANG|CAIRN_|NODE_OPTIONS)/.test(name))
+  const kept = Object.entries(process.env).filter(([name]) => !/^(PG|LC_|LANG|CAIRN_|NODE_OPTIONS|MALLOC_MMAP_THRESHOLD_)/.test(name))
   return { ...Object.fromEntries(kept), LC_ALL: 'C' }
 }

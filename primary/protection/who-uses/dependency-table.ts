@@ -11,6 +11,7 @@ import {
   canonicalName,
   subjectOf,
 } from '../../../protocol/registry/advisories/affects.js'
+import { textArray } from '../../database/postgres/binary-array.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 
 /**
@@ -94,17 +95,18 @@ export function isStorable(text: string): boolean {
 export async function addDependencies(db: Queries, all: readonly DependencyRow[]): Promise<void> {
   const rows = all.filter(({ key, wanted }) => isStorable(key) && isStorable(wanted))
   if (rows.length === 0) return
-  await db.query(
-    `insert into ingredient (scope, package, version, kind, key, wanted, details)
-     select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])`,
-    [
+  await db.query({
+    name: 'dependencies_add',
+    text: `insert into ingredient (scope, package, version, kind, key, wanted, details)
+           select * from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])`,
+    values: [
       ...columnsOf(rows),
       rows.map(({ kind }) => kind),
       rows.map(({ key }) => key),
       rows.map(({ wanted }) => wanted),
-      rows.map((row) => JSON.stringify(storedDetails(row))),
+      textArray(rows.map((row) => JSON.stringify(storedDetails(row)))),
     ],
-  )
+  })
 }
 
 /** The inventory copies the details of its own rows into its queue, so those stay whole. */
