@@ -91,3 +91,35 @@ it('the inventory forgets removed files and deleted repositories, and nothing el
   assert.deepEqual([kept, await count('layer_contents'), await count('unread_image')], [1, 1, 0])
   assert.equal(await placesOf('kept'), 1)
 })
+
+it('small packages without findings share their commits, and the others among them keep their findings and gaps', async () => {
+  await fleet.stopPrimary()
+  await fleet.startPrimary({ readImages: false })
+  await fleet.api('POST', '/api/v1/repositories', { key: 'many', format: 'generic' })
+  const texts = Array.from({ length: 10 }, (_, i) => Buffer.from(`plain text ${i}`))
+  for (const [i, text] of texts.entries()) await send('PUT', `many/${i}.txt`, text)
+  await send('PUT', 'many/found.tar', archiveWith('among-many'))
+  await send('PUT', 'many/closed.iso', randomBytes(100))
+  await until(async () => (await count('unread_image')) === 12)
+  // One version had a finding before, and another gets a new ticket while it is being read.
+  await database.pool.query(`
+    insert into ingredient (scope, package, version, kind, key, wanted, details)
+      select scope, package, version, 'contains', 'npm outdated', '1.0.0', details from unread_image where package = '0.txt';
+    create function queue_again() returns trigger language plpgsql as $$ begin
+      update unread_image set ticket = default, problem = 'changed meanwhile' where package = '1.txt';
+      return null;
+    end $$;
+    create trigger queue_again after insert on layer_contents execute function queue_again()`)
+  await fleet.stopPrimary()
+  await fleet.startPrimary({ readImages: true })
+  await until(async () => (await count('unread_image where problem is null')) === 0)
+
+  const left = await database.pool.query('select package from unread_image order by package')
+  assert.deepEqual(left.rows, [{ package: '1.txt' }, { package: 'closed.iso' }])
+  assert.deepEqual([await placesOf('among-many'), await placesOf('outdated')], [1, 0])
+  const { rows } = await database.pool.query(
+    'select count(*)::int as files from layer_contents where left(digest, 64) = any($1) group by xmin::text',
+    [texts.map(digestOf)],
+  )
+  assert.deepEqual(rows, [{ files: 10 }])
+})

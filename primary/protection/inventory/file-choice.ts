@@ -37,7 +37,7 @@ export async function chooseFiles(
   version: FiledVersion,
 ): Promise<ChosenFiles> {
   const [found] = await versionFiles(parts, { repository, format }, [version])
-  return found && found.stored.length > 0 ? chosenAmong(parts.formats, found) : { files: [], gaps: [NO_FILE] }
+  return chosenAmong(parts.formats, found)
 }
 
 /** Whether versions of the format have files that their own records do not name. */
@@ -49,7 +49,9 @@ export function inFolder(folder: string, packages: PackageInImage[]): PackageInI
   return folder === '' ? packages : packages.map((one) => ({ ...one, place: folder + one.place }))
 }
 
-async function chosenAmong(formats: readonly Format[], { stored, absent }: FilesOfVersion): Promise<ChosenFiles> {
+export async function chosenAmong(formats: readonly Format[], found: FilesOfVersion | undefined): Promise<ChosenFiles> {
+  if (!found || found.stored.length === 0) return { files: [], gaps: [NO_FILE] }
+  const { stored, absent } = found
   if (stored.length <= FEW_FILES && absent.length === 0) return { files: stored, gaps: [] }
   const kinds = new FileKinds(formats)
   const missing = await filtered(absent, (name) => kinds.suggestsPackages(name))

@@ -1,5 +1,5 @@
 /**
- * Reads the queued versions in the background, one at a time. What is inside goes into the table of dependencies, where who-uses finds it
+ * Reads the queued versions in the background, one at a time unless small-versions.ts has dealt with them. What is inside goes into the table of dependencies, where who-uses finds it
  * by name. A version with gaps stays in the queue's table, with them. An image waits until its own repository has all its layers: a manifest
  * can name any digest, also that of somebody else's layer.
  */
@@ -19,9 +19,10 @@ import {
 import { TOO_SLOW } from './layer-store.js'
 import { lastPartOf } from './naming.js'
 import { digestKey, followVersions, forgetContents, PRIORITY, type QueueingParts } from './queueing.js'
+import { readSmallVersions, type SmallVersionsParts } from './small-versions.js'
 import { EVICTED, type InventoryPackage, readVersion, type VersionInventoryParts } from './version-inventory.js'
 
-export interface InventoryQueueParts extends Omit<QueueingParts, 'onQueued'>, Omit<VersionInventoryParts, 'pool'> {
+export interface InventoryQueueParts extends Omit<QueueingParts, 'onQueued'>, Omit<SmallVersionsParts, 'pool'> {
   metadata: VersionInventoryParts['metadata']
   /** Called with the keys of the packages that were added to the table. */
   onAdded: (keys: string[]) => void
@@ -31,7 +32,7 @@ type QueuedVersion = SubjectKey & { details: string; priority: number; ticket: s
 
 const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and digest = layer and scope = image.scope`
 const PACKAGES_AT_ONCE = 1000
-const VERSIONS_AT_ONCE = 20
+const VERSIONS_AT_ONCE = 50
 const MOST_GAPS = 100
 const MOST_FAILED = 1000
 const MOST_RETRIED = 1000
@@ -79,15 +80,18 @@ export class InventoryQueue {
          order by priority, ticket limit $1`,
         [VERSIONS_AT_ONCE, [...this.#failed]],
       )
-      for (const version of rows) {
+      const done = await this.#readSmall(rows).catch((error: unknown) => {
+        failures.push(error)
+        return new Set<string>()
+      })
+      for (const version of rows.filter(({ ticket }) => !done.has(ticket))) {
         ending.throwIfAborted()
         const began = performance.now()
         await this.#read(version).catch((error: unknown) => {
           failures.push(error)
           this.#failed.add(version.ticket)
         })
-        const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - began))
-        if (version.priority !== PRIORITY.image) await setTimeout(restMs, undefined, { signal: ending })
+        if (version.priority !== PRIORITY.image) await this.#rest(began)
       }
       if (rows.length === 0 || this.#failed.size >= MOST_FAILED) {
         this.#mayHaveWork ||= this.#failed.size > 0
@@ -97,6 +101,18 @@ export class InventoryQueue {
       if (failures.length >= VERSIONS_AT_ONCE) break
     }
     if (failures.length > 0) throw failures[0]
+  }
+
+  async #readSmall(versions: readonly QueuedVersion[]): Promise<Set<string>> {
+    const began = performance.now()
+    const done = new Set(await readSmallVersions(this.#parts, versions))
+    if (done.size > 0) await this.#rest(began)
+    return done
+  }
+
+  #rest(workBeganMs: number): Promise<void> {
+    const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - workBeganMs))
+    return setTimeout(restMs, undefined, { signal: this.#parts.ending })
   }
 
   async #read({ details, ticket, priority: _, ...key }: QueuedVersion): Promise<void> {

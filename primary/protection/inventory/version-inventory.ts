@@ -17,11 +17,11 @@ import type { Bytes } from '../../../protocol/runtime/bytes.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
-import { chooseFiles, inFolder } from './file-choice.js'
+import { type ChosenFiles, chooseFiles, inFolder } from './file-choice.js'
 import { imageBudget } from './image-budget.js'
 import { type ImageInventory, inventoryOf, type PackageInImage } from './image-inventory.js'
 import { withoutItself } from './itself.js'
-import { type LayerStore, TOO_SLOW } from './layer-store.js'
+import { type LayerSource, TOO_SLOW } from './layer-store.js'
 import type { BlobRole, LayerContents } from './layers.js'
 import { type NamingParts, type PackageNaming, withNames } from './naming.js'
 
@@ -46,7 +46,7 @@ export interface VersionInventoryParts extends NamingParts {
   metadata: Metadata
   /** The formats, and the ecosystems without repositories. */
   formats: readonly Format[]
-  layers: Pick<LayerStore, 'contentsOf' | 'stored'>
+  layers: LayerSource
   /** Opens a repository without its rules. */
   recorded: (record: RepositoryRecord) => SingleRepository
 }
@@ -57,6 +57,8 @@ export interface VersionReading {
   /** The sentence for something that has not been read. */
   unread: string
   reader?: Principal | undefined
+  /** The record and the files of a package, if the caller has them already. */
+  known?: { record: VersionRecord; chosen: ChosenFiles }
 }
 
 /** Indexes may list each other many times over. */
@@ -122,8 +124,10 @@ class VersionReader {
   }
 
   async addPackage(key: VersionKey): Promise<void> {
-    const record = await this.#held.recorded(key.package, key.version).catch(ignoreRefusal)
-    const { files, gaps } = await chooseFiles(this.#parts, this.#held.record, this.#format, record ?? key)
+    const { known } = this.#reading
+    const record = known?.record ?? (await this.#held.recorded(key.package, key.version).catch(ignoreRefusal))
+    const { files, gaps } =
+      known?.chosen ?? (await chooseFiles(this.#parts, this.#held.record, this.#format, record ?? key))
     for (const gap of gaps) this.#addGap(gap)
     const { grammar } = this.#format
     const own = { package: key.package, version: grammar?.version?.(record?.meta ?? '') ?? key.version }
