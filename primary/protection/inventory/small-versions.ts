@@ -1,21 +1,22 @@
 /**
  * The short way through the queue, for the usual publish: a small package with nothing else inside. Queries and commits cost several times
  * as much as reading such a package, so many versions share them. A version that has a finding or a gap, or cannot be read, stays in the
- * queue, and is then read by itself (queue.ts). Its files are not unpacked again for that.
+ * queue, and is then read by itself (reading-task.ts). Its files are not unpacked again for that.
  */
 import type pg from 'pg'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { Format } from '../../../protocol/format/format.js'
 import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import { inTransaction } from '../../database/postgres/transaction.js'
+import { workerTask } from '../../jobs/workers/task.js'
 import { versionFiles } from '../../packages/repositories/version-files.js'
 import { columnsOf, type SubjectKey } from '../advisories/subject-table.js'
 import { type ChosenFiles, chosenAmong } from './file-choice.js'
-import type { LayerStore } from './layer-store.js'
+import { LayerStore } from './layer-store.js'
 import { forgetContents } from './queueing.js'
 import { readVersion, type VersionInventoryParts } from './version-inventory.js'
 
-export interface SmallVersionsParts extends VersionInventoryParts {
+interface SmallVersionsParts extends VersionInventoryParts {
   pool: pg.Pool
   layers: LayerStore
   ending: AbortSignal
@@ -34,7 +35,16 @@ const SMALL_BYTES = 1024 * 1024
 const FEW_FILES = 20
 
 /** Returns the tickets of the versions that need no further reading. */
-export async function readSmallVersions(parts: SmallVersionsParts, all: readonly TicketedVersion[]): Promise<string[]> {
+export const smallVersionsTask = workerTask<TicketedVersion[], string[]>({
+  name: 'read-small-contents',
+  run: (versions, context) => {
+    const { pool, formats, registry, signal: ending } = context
+    const layers = new LayerStore({ pool, formats, ending })
+    return readSmallVersions({ ...context, layers, ending, recorded: registry.recorded.bind(registry) }, versions)
+  },
+})
+
+async function readSmallVersions(parts: SmallVersionsParts, all: readonly TicketedVersion[]): Promise<string[]> {
   const small: SmallVersion[] = []
   for (const [scope, queued] of Map.groupBy(all, ({ scope }) => scope))
     small.push(...(await smallAmong(parts, scope, queued)))
@@ -43,7 +53,8 @@ export async function readSmallVersions(parts: SmallVersionsParts, all: readonly
     chosen.files.map(({ file, name }) => ({ digest: file.digest, role: { name } })),
   )
   const empty = await parts.layers.together(blobs, async (layers) => {
-    const [reading, found] = [{ ...parts, layers }, [] as TicketedVersion[]]
+    const reading = { ...parts, layers }
+    const found: TicketedVersion[] = []
     for (const { queued, ...known } of small) {
       parts.ending.throwIfAborted()
       // The second attempt reports an error.
