@@ -56,6 +56,8 @@ export function userOptions(command: Command): { uid?: number; gid?: number } {
  * allocator would make a server return its memory to the system after each statement, and fault it in again for the next.
  */
 export function neutralEnvironment(): NodeJS.ProcessEnv {
-  const kept = Object.entries(process.env).filter(([name]) => !/^(PG|LC_|LANG|CAIRN_|NODE_OPTIONS|MALLOC_MMAP_THRESHOLD_)/.test(name))
+  const kept = Object.entries(process.env).filter(
+    ([name]) => !/^(PG|LC_|LANG|CAIRN_|NODE_OPTIONS|MALLOC_MMAP_THRESHOLD_)/.test(name),
+  )
   return { ...Object.fromEntries(kept), LC_ALL: 'C' }
 }
