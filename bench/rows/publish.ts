@@ -2,18 +2,18 @@
  * Durable publishes per second at a primary alone, compared with Verdaccio and with nginx's WebDAV, neither of which syncs, and the
  * processor time that a publish costs.
  *
- * The aims are missed for lack of processor time, since everything shares the cores with the clients. The primary's main thread takes a little
- * less than half of what a publish costs. Postgres, the node and the primary's other threads take about equal parts of the rest. No single
- * step stands out:
+ * The aims are missed for lack of processor time, since everything shares the cores with the clients. Until the reply, the primary takes
+ * about two thirds of that time and Postgres the rest. No single step stands out:
  *
- * - Each batch needs a query for the existing rows, a sync of the pack, and a commit. Eight clients fill a batch with about four publishes,
- *   so 64 clients do better.
- * - Cairn unpacks, checks and hashes each tarball. Followers then record it for the audit trail, usage, who-uses and searches, and the node
- *   verifies, stores and catalogues it. nginx only writes a file.
+ * - Each batch needs a query for the existing rows, a sync of the pack, and a commit. Eight clients fill a batch with two to four publishes.
+ * - Cairn unpacks and checks each tarball, and hashes each file twice with SHA-256, for its name and for its tree. Without SHA instructions,
+ *   those two hashes take a fifth of the main thread's time for a PUT of 50 kB. nginx only writes a file.
+ * - A publish of npm writes four or five rows of `record`, ten of dependencies, and one each of the log, the audit trail and the inventory,
+ *   most with several indexes. Followers in the worker read the log and the version from Postgres again.
  * - Node.js compiles this long path during the first few thousand publishes, so `--quick` gives lower ratios than a full run.
  *
- * Followers keep up, but gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The search for packages
- * inside packages does not keep up with such a burst, and goes on after it.
+ * Followers gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The row of processor time waits for
+ * all of it. It has no limit, since it depends on the processor.
  */
 import type { Bench, Context, Measured, Row } from '../bench.js'
 import type { SendReport } from '../load/put.js'
