@@ -12,6 +12,7 @@ import { LayerStore } from './layer-store.js'
 import { retryUnread } from './queue.js'
 import { queueingTask } from './queueing.js'
 import { readingTask } from './reading-task.js'
+import { smallVersionsTask } from './small-versions.js'
 
 interface InventoryFeatureParts extends ProcessParts, Pick<OpenRepositories, 'registry'> {
   storage: PrimaryStorage
@@ -59,6 +60,6 @@ function openInventory(parts: InventoryFeatureParts): Inventory {
 
 export const inventoryFeature = feature({
   open: (parts: InventoryFeatureParts) => ({ inventory: openInventory(parts) }),
-  tasks: [queueingTask, readingTask],
+  tasks: [queueingTask, smallVersionsTask, readingTask],
   state: { tables: { unread_image: { is: 'derived' }, layer_contents: { is: 'derived' } } },
 })

@@ -1,6 +1,6 @@
 /**
- * Has workers read the queued versions, each worker one at a time (reading-task.ts). An image waits until its own repository has all its
- * layers: a manifest can name any digest, also that of somebody else's layer.
+ * Has workers read the queued versions: small packages together (small-versions.ts), and the rest one at a time (reading-task.ts). An image
+ * waits until its own repository has all its layers: a manifest can name any digest, also that of somebody else's layer.
  */
 import { setTimeout } from 'node:timers/promises'
 import type pg from 'pg'
@@ -13,6 +13,7 @@ import { withAddedKeys } from '../who-uses/added-keys.js'
 import { TOO_SLOW } from './layer-store.js'
 import { type FollowVersionsParts, followVersions, PRIORITY } from './queueing.js'
 import { noteRead, type QueuedVersion, readingTask } from './reading-task.js'
+import { smallVersionsTask } from './small-versions.js'
 import { EVICTED } from './version-inventory.js'
 
 export interface InventoryQueueParts extends Omit<FollowVersionsParts, 'onQueued'> {
@@ -23,7 +24,7 @@ export interface InventoryQueueParts extends Omit<FollowVersionsParts, 'onQueued
 
 const ENDS_WORKERS = 'Workers ended while they read this version, probably for lack of memory. It is tried again later'
 const LAYER_IN_SCOPE = `from record where kind = 'file' and until is null and digest = layer and scope = image.scope`
-const VERSIONS_AT_ONCE = 20
+const VERSIONS_AT_ONCE = 50
 /** A version that has cost this many workers is put aside, since each loss also interrupts the other tasks of that worker. */
 const MOST_LOSSES = 2
 const MOST_FAILED = 1000
@@ -74,7 +75,11 @@ export class InventoryQueue {
          order by priority, ticket limit $1`,
         [VERSIONS_AT_ONCE * workers.count, [...this.#failed]],
       )
-      const waiting = rows.values()
+      const done = await this.#readSmall(rows).catch((error: unknown) => {
+        failures.push(error)
+        return new Set<string>()
+      })
+      const waiting = rows.filter(({ ticket }) => !done.has(ticket)).values()
       const readWaiting = async (): Promise<void> => {
         for (const version of waiting) {
           if (ending.aborted) return
@@ -83,9 +88,7 @@ export class InventoryQueue {
             failures.push(error)
             this.#failed.add(version.ticket)
           })
-          const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - began))
-          if (version.priority !== PRIORITY.image)
-            await setTimeout(restMs, undefined, { signal: ending }).catch(() => undefined)
+          if (version.priority !== PRIORITY.image) await this.#rest(began)
         }
       }
       await Promise.all(Array.from({ length: workers.count }, readWaiting))
@@ -98,6 +101,25 @@ export class InventoryQueue {
       if (failures.length >= VERSIONS_AT_ONCE) break
     }
     if (failures.length > 0) throw failures[0]
+  }
+
+  /** Returns the tickets of the versions that need no further reading. */
+  async #readSmall(versions: readonly QueuedVersion[]): Promise<Set<string>> {
+    const { workers, ending: signal } = this.#parts
+    const published = versions
+      .filter(({ priority, ticket }) => priority === PRIORITY.published && !this.#losses.has(ticket))
+      .map(({ details: _, priority: __, ...version }) => version)
+    if (published.length === 0) return new Set()
+    await workers.prepare()
+    const began = performance.now()
+    const done = await workers.run(smallVersionsTask, published, { signal, answers: {} })
+    await this.#rest(began)
+    return new Set(done)
+  }
+
+  async #rest(workBeganMs: number): Promise<void> {
+    const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - workBeganMs))
+    await setTimeout(restMs, undefined, { signal: this.#parts.ending }).catch(() => undefined)
   }
 
   async #read(version: QueuedVersion): Promise<void> {
