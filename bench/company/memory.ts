@@ -131,7 +131,7 @@ async function act(
   }
 }
 
-function readPath({ virtual }: CompanyPlan, one: PlannedPackage, random: Random): string {
+export function readPath({ virtual }: CompanyPlan, one: PlannedPackage, random: Random): string {
   const { repository } = one
   const isMember = repository.group === EVERYBODY
   const asked = isMember ? { ...one, repository: { ...repository, key: virtual.key } } : one

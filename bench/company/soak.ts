@@ -1,64 +1,84 @@
 /**
- * Whether memory keeps growing under the mixed load of memory.ts. It takes two hours, or twelve minutes with `--quick`, so it runs only if it
- * is named. Each figure is the median over a twelfth of that time, because garbage comes and goes.
+ * Whether memory keeps growing: the live heap and the native memory after a million mixed requests with churn (soak-load.ts), beside those
+ * after 200,000. `--quick` sends a tenth. The part runs only if it is named.
  *
- * The likely reason why it misses its aim is that a long tail has not filled the caches after twenty minutes. Heap snapshots of a shorter
- * run show growth in the bounded caches of indexes, replies, access rules and large packages. They do not rule out a slow leak.
+ *     MEMORY_PROBE_SNAPSHOTS=DIR   writes a heap snapshot of each process at each measurement, which spoils the figures of native memory
  */
 import type { Row } from '../bench.js'
-import { memory } from '../rig/proc.js'
-import { pause } from '../rig/until.js'
-import { median } from '../statistics.js'
-import type { CompanyPart } from './company.js'
-import { mixedLoad } from './memory.js'
+import { liveMemory, withMemoryProbe } from '../rig/live-memory.js'
+import type { ProbedMemory } from '../rig/memory-probe.js'
+import { type CompanyPart, untilQuiet } from './company.js'
+import { SoakLoad } from './soak-load.js'
 
-/** Requests at each machine. The pace is fixed, because a faster machine would otherwise publish more, and end with a larger registry. */
-const PER_SECOND = 50
-const PERIODS = 12
-const SAMPLES = 60
-/** The period that ends after twenty minutes of the two hours. */
-const EARLY = 1
+interface SoakedMachine {
+  name: string
+  pid: number
+  load: SoakLoad
+  /** One for each period. */
+  samples: ProbedMemory[]
+}
+
+/** Memory is measured after each period, and the last figure is divided by the first. */
+const PERIODS = 5
+const MOST_GROWTH = 1.03
 
 export const soak: CompanyPart = {
   name: 'soak',
-  async run(company, { quick, say }) {
-    const { cairn, plan } = company
-    const periodMinutes = quick ? 1 : 10
-    const startMs = performance.now()
-    const endMs = startMs + PERIODS * periodMinutes * 60_000
-    const measure = async (name: string, url: string, pid: number): Promise<Row> => {
-      const sample = async () => {
-        const medians: number[] = []
-        for (let period = 1; period <= PERIODS; period++) {
-          const samples: number[] = []
-          for (let i = 0; i < SAMPLES; i++) {
-            const dueMs = startMs + (period - 1 + i / SAMPLES) * periodMinutes * 60_000
-            await pause(Math.max(0, dueMs - performance.now()))
-            samples.push((await memory(pid)).rss / 2 ** 20)
-          }
-          medians.push(median(samples))
-          say(`${name} after ${period * periodMinutes} minutes: ${median(samples).toFixed(0)} MiB`)
-        }
-        return medians
-      }
-      const [{ requests, unavailable }, medians] = await Promise.all([
-        mixedLoad(url, plan, endMs, PER_SECOND),
-        sample(),
-      ])
-      const minutes = (periods: number) => periods * periodMinutes
-      const perSecond = Math.round(requests / minutes(PERIODS) / 60)
-      return {
-        what: `memory of the ${name} after ${minutes(PERIODS)} minutes of ${perSecond} mixed requests a second ÷ after ${minutes(EARLY + 1)}`,
-        value: (medians.at(-1) ?? Number.NaN) / (medians[EARLY] ?? Number.NaN),
-        unit: 'x',
-        must: { be: 'at most', value: 1.05 },
-        raw: { MiB: medians, 'requests, of which were unavailable': [requests, unavailable] },
-        notes: [],
+  async run(company, { rig, quick, say }) {
+    const folder = await rig.directory()
+    await company.restart(withMemoryProbe(folder))
+    const { cairn } = company
+    const machine = (name: string, url: string, pid: number): SoakedMachine => ({
+      name,
+      pid,
+      load: new SoakLoad(company, name, url),
+      samples: [],
+    })
+    const machines = [
+      machine('primary', cairn.primary, await cairn.primaryPid()),
+      machine('node', cairn.edges[0] ?? '', await cairn.nodePid(0)),
+    ]
+    const perPeriod = quick ? 20_000 : 200_000
+    for (let period = 1; period <= PERIODS; period++) {
+      await Promise.all(machines.map(({ load }) => load.sendUpTo(period * perPeriod)))
+      await untilQuiet(company)
+      for (const { name, pid, samples } of machines) {
+        const sample = await liveMemory(folder, pid)
+        samples.push(sample)
+        const figures = Object.entries(sample).map(([kind, bytes]) => `${kind} ${mebibytes(bytes).toFixed(1)}`)
+        say(`${name} after ${counted(period * perPeriod)} requests, in MiB: ${figures.join(', ')}`)
       }
     }
-    return Promise.all([
-      measure('primary', cairn.primary, await cairn.primaryPid()),
-      measure('node', cairn.edges[0] ?? '', await cairn.nodePid(0)),
-    ])
+    await company.restart()
+    return machines.flatMap((one) => rowsOf(one, perPeriod))
   },
+}
+
+function rowsOf({ name, load, samples }: SoakedMachine, perPeriod: number): Row[] {
+  const series = (kind: keyof ProbedMemory) => samples.map((sample) => mebibytes(sample[kind]))
+  const row = (what: string, figures: number[], raw: Record<string, number[]>, note: string): Row => ({
+    what: `${what} of the ${name} after ${counted(PERIODS * perPeriod)} mixed requests with churn ÷ after ${counted(perPeriod)}`,
+    value: (figures.at(-1) ?? Number.NaN) / (figures[0] ?? Number.NaN),
+    unit: 'x',
+    must: { be: 'at most', value: MOST_GROWTH },
+    raw: { MiB: figures, ...raw },
+    notes: [note],
+  })
+  const requests = { 'requests, of which were repeated': [load.requests, load.repeated] }
+  const allocator = {
+    'MiB in buffers': series('buffers'),
+    ...(samples.every(({ allocated }) => allocated) && { 'MiB that malloc has handed out': series('allocated') }),
+  }
+  return [
+    row('live heap', series('heap'), requests, 'The live heap is what remains after a full collection.'),
+    row('native memory', series('native'), allocator, "Native memory is resident, and neither V8's heap nor a file."),
+  ]
+}
+
+function mebibytes(bytes: number | undefined): number {
+  return (bytes ?? Number.NaN) / 2 ** 20
+}
+
+function counted(requests: number): string {
+  return requests.toLocaleString('en-US')
 }
