@@ -2,7 +2,8 @@
 // packages that it uses, since loading two thousand small files takes longer than everything else in a start. What is imported only when it
 // is needed stays in files of its own. With `--only-program` after the folder, the modules are left out, which halves the time.
 // The program carries the small client, which primaries and nodes serve.
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
@@ -78,6 +79,14 @@ const [{ metafile }] = await Promise.all([
   buildSmallClient(bundle),
 ])
 writeFileSync(join(outdir, 'bundled.json'), JSON.stringify(bundledPackages(metafile)))
+writeFileSync(join(outdir, 'program', 'digest'), digestOfCode(join(outdir, 'program')))
+
+/** Tells two builds of one version apart. What one of them has rendered, the other does not use: see kept-indexes.ts. */
+function digestOfCode(folder) {
+  const hash = createHash('sha256')
+  for (const name of readdirSync(folder).sort()) if (name.endsWith('.js')) hash.update(readFileSync(join(folder, name)))
+  return hash.digest('hex')
+}
 
 /** Folders of the packages that have code in the program, for its bill of materials. */
 function bundledPackages({ outputs }) {

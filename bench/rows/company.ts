@@ -17,6 +17,7 @@ import { peakMemory } from '../company/memory.js'
 import { newNode } from '../company/new-node.js'
 import { sizesAt } from '../company/plan.js'
 import { reads } from '../company/reads.js'
+import { restart } from '../company/restart.js'
 import { soak } from '../company/soak.js'
 
 /** In the order in which they run. Those that add versions come after those that measure the company as it was planned. */
@@ -27,6 +28,7 @@ const PARTS: readonly CompanyPart[] = [
   newNode,
   lists,
   growth,
+  restart,
   peakMemory,
   reads,
   jobs,

@@ -1,7 +1,7 @@
 /** The registry that answers package clients from this node's repositories, with its caches and its catalogue for searches. */
 
 import { join } from 'node:path'
-import { formats } from '../../formats/index.js'
+import { formats, isBuiltIn } from '../../formats/index.js'
 import { errorFields } from '../../protocol/process/observe/log.js'
 import type { DownloadTally } from '../../protocol/process/observe/tally.js'
 import type { KnownAdvisories } from '../../protocol/registry/advisories/known.js'
@@ -27,6 +27,7 @@ import type { PushesParts } from '../pushes/feature.js'
 import type { ReplicaParts } from '../replica/feature.js'
 import { incompleteRecordsError } from './incomplete-records.js'
 import { openRepositories } from './kinds.js'
+import { witnessOf } from './log-witness.js'
 
 interface ReadCacheParts {
   absences: Absences
@@ -48,9 +49,9 @@ interface RepositoriesNeeds extends NodeProcessParts, ReplicaParts, NodeAccessPa
 }
 
 export const readCachesFeature = nodeFeature({
-  open: async ({ settings, log, life }: NodeProcessParts): Promise<ReadCacheParts> => {
+  open: async ({ settings, replica, log, life }: NodeProcessParts & ReplicaParts): Promise<ReadCacheParts> => {
     const absences = openAbsences(join(settings.data, 'absences'), log, life)
-    const caches = await openCaches(settings, life, settings.cacheBytes / 5)
+    const caches = await openCaches(settings, life, witnessOf(replica), settings.cacheBytes / 5)
     return { absences, caches, listings: new ListingCache(caches.memory.listings) }
   },
 })
@@ -79,6 +80,7 @@ function nodeRegistry(parts: RepositoriesNeeds): Registry {
     urlKeys: urlKeysOf(parts),
     nowMs: () => replica.earliestNowMs,
     formats,
+    isBuiltIn,
     ...openRepositories({
       replica,
       primary: parts.origin,

@@ -5,7 +5,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import { Turnover } from '../runtime/turnover.js'
-import type { IndexFile } from './index-file.js'
+import { type IndexFile, newEra } from './index-file.js'
 import { type PreparedReply, preparedOf } from './prepared.js'
 
 /** In bytes. Larger indexes are streamed, and rendered for each request. */
@@ -23,6 +23,7 @@ export class IndexCache {
   readonly #file: IndexFile | undefined
   readonly #turnover: Turnover
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
+  readonly #ownEra = newEra()
   #giveBack: NodeJS.Timeout | undefined
 
   /** `spareBytes`: the memory that the other cache does not use at the moment. */
@@ -37,6 +38,11 @@ export class IndexCache {
       maxSize: Number.MAX_SAFE_INTEGER,
       sizeCalculation: (prepared, key) => prepared.size + key.length * 2,
     })
+  }
+
+  /** The word that keys begin with. `isLasting`: a later process may use the entry. */
+  era(isLasting: boolean): string {
+    return (this.#file?.era ?? '') + (isLasting ? '' : this.#ownEra)
   }
 
   /** Does not wait. `scratch`: memory that the body may lie in. undefined: use `once`. */

@@ -1,14 +1,16 @@
 /**
  * Keeps rendered indexes in one file, behind the cache in memory, so that a request for an index that is seldom used costs a read and no
- * rendering. The file is a ring: new records overwrite the oldest. It is never synced, and begins empty in every process. A record that was
- * overwritten or damaged, or that the disk did not take, is simply not there.
+ * rendering. The file is a ring: new records overwrite the oldest. It is never synced. A record that was overwritten or damaged, or that the
+ * disk did not take, is simply not there. Another process can go on with the file if it is given its table (index-table.ts).
  *
  *     record:  CRC-32 of the rest (4 bytes) | length of the head (4 bytes) | head, as JSON | body
  */
-import { readSync } from 'node:fs'
-import { type FileHandle, open, rm, statfs } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { constants, readSync } from 'node:fs'
+import { type FileHandle, open, statfs } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { BlockingReads } from '../stores/blobs/blocking-reads.js'
+import type { IndexTable } from './index-table.js'
 import { type PreparedReply, preparedOf } from './prepared.js'
 
 type RecordHead = [key: string, headers: Record<string, string>, file: string | null]
@@ -37,6 +39,9 @@ const AT_ONCE_BYTES = 256 * 1024
 const [SLICED_BYTES, SLAB_BYTES] = [32 * 1024, 120 * 1024]
 
 export class IndexFile {
+  /** Counts the changes of the table. */
+  changes = 0
+  #era = newEra()
   readonly #path: string
   readonly #handle: FileHandle
   readonly #maxBytes: number
@@ -61,10 +66,29 @@ export class IndexFile {
     this.#maxBytes = maxBytes
   }
 
-  /** undefined: the file cannot be created, for example on a full disk. */
-  static async open(path: string, maxBytes: number): Promise<IndexFile | undefined> {
-    const handle = await open(path, 'w+', 0o600).catch(() => undefined)
-    return handle && new IndexFile(path, handle, maxBytes)
+  /** Without a table, the file begins empty. undefined: it cannot be created, for example on a full disk. */
+  static async open(path: string, maxBytes: number, table?: IndexTable): Promise<IndexFile | undefined> {
+    const handle = await open(path, table ? constants.O_RDWR | constants.O_CREAT : 'w+', 0o600).catch(() => undefined)
+    const file = handle && new IndexFile(path, handle, maxBytes)
+    if (file && table) await file.#resume(table).catch(() => file.#empty())
+    return file
+  }
+
+  /** A random word, which is new whenever the file begins anew. Keys contain it, so no table can lead to a record of another era. */
+  get era(): string {
+    return this.#era
+  }
+
+  get table(): IndexTable {
+    const [hashes, places] = [Int32Array.from(this.#places.keys()), Float64Array.from(this.#places.values())]
+    return { era: this.#era, position: this.#position, hashes, places }
+  }
+
+  /** Gives up all records, also those that are still being rendered or written. */
+  beginEra(): void {
+    this.#era = newEra()
+    this.#places.clear()
+    this.changes++
   }
 
   /** Does not wait. The body may be a view of `scratch` or of another buffer. undefined: the record is not there, or only `read` can get it. */
@@ -107,12 +131,25 @@ export class IndexFile {
     return this.#writing
   }
 
-  async close(): Promise<void> {
+  /** Returns the last table. */
+  async close(): Promise<IndexTable> {
     this.#isClosed = true
     await this.#writing
+    const { table } = this
     this.#places.clear()
     await this.#handle.close()
-    await rm(this.#path, { force: true })
+    return table
+  }
+
+  /** The limit may be lower than it was, and the disk fuller. */
+  async #resume({ era, position, hashes, places }: IndexTable): Promise<void> {
+    this.#era = era
+    this.#position = position
+    await this.#fitToDisk()
+    for (const [at, hash] of hashes.entries()) {
+      const place = places[at] ?? 0
+      if (positionOf(place) < this.#end) this.#places.set(hash, place)
+    }
   }
 
   #memoryFor(bytes: number): Buffer {
@@ -154,6 +191,7 @@ export class IndexFile {
       this.#places.delete(hash)
       this.#places.set(hash, (this.#position / ALIGNMENT) * LENGTHS + length)
       this.#position += padded.length
+      this.changes++
     }
   }
 
@@ -178,6 +216,10 @@ export class IndexFile {
     this.#bytesSinceLook = Number.POSITIVE_INFINITY
     await this.#handle.truncate(0).catch(() => undefined)
   }
+}
+
+export function newEra(): string {
+  return randomBytes(9).toString('base64url')
 }
 
 function positionOf(place: number): number {

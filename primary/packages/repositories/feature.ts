@@ -7,6 +7,7 @@ import { feature, type ProcessParts } from '../../feature.js'
 import { openAhead } from './ahead.js'
 import { artifactEndpoints } from './artifacts.endpoints.js'
 import { checkConsistency } from './checks.js'
+import { witnessOf } from './log-witness.js'
 import { type OpenRepositoriesParts, openRepositories } from './open.js'
 import { removedEndpoint } from './removed.endpoints.js'
 import { repositoryEndpoints } from './repositories.endpoints.js'
@@ -30,7 +31,8 @@ async function open(parts: RepositoriesFeatureParts) {
   const ahead = settings.lookAhead
     ? await openAhead(settings.data, { blobs: storage.blobs, origin: upstreams.origin, life })
     : undefined
-  const opened = openRepositories(settings, parts, await openCaches(settings, life), ahead)
+  const caches = await openCaches(settings, life, witnessOf(storage))
+  const opened = openRepositories(settings, parts, caches, ahead)
   const { registry } = opened
   return {
     ...opened,

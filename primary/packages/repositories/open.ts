@@ -4,7 +4,7 @@
  */
 
 import { archiveReader } from '../../../formats/contents.js'
-import { formats } from '../../../formats/index.js'
+import { formats, isBuiltIn } from '../../../formats/index.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { Accounts, ClientBrowserLogins } from '../../../protocol/format/accounts.js'
 import type { SingleRepository } from '../../../protocol/format/repository.js'
@@ -149,6 +149,7 @@ export function openRepositories(
     },
     nowMs,
     formats,
+    isBuiltIn,
     open,
     count: (record, path, times, by) => downloads.count(record.scope, path, times, by),
     refusals: refusals.pending,

@@ -26,7 +26,7 @@ export class RecordedOutline {
     const packages = this.#packages
     const records = { versions: (name: string) => metadata.versions(scope, name) }
     return {
-      stamp: `${scope}@${this.#changedAt}`,
+      stamp: `${scope}@${metadata.clock.origin}.${this.#changedAt}`,
       names: () => packages.keys(),
       claims: (name) => packages.has(name),
       package: (name) =>

@@ -44,6 +44,8 @@ interface CallParts {
   accounts: () => Accounts
   signedUrls: SignedUrls | undefined
   indexes: IndexCache
+  /** From `IndexCache.era`, as it was before the handler read anything. */
+  era: string
   /** Whether shared caches may keep the reply. */
   isPublic: boolean
   /** Whether the caller wants `made`. */
@@ -295,11 +297,12 @@ export class RepositoryCall implements RouteCall {
     reference?: string,
   ): Promise<Reply> {
     const { repository, request, base } = this
-    const { indexes, isPublic } = this.#parts
+    const { indexes, era, isPublic } = this.#parts
     const stamped = repository.stamp(name, reference)
     const stamp = typeof stamped === 'string' ? stamped : await stamped
     if (this.#parts.isGuess) return empty()
-    const lookup = new IndexLookup({ indexes, repository, request, isPublic, base, name, variant, reference, stamp })
+    const question = { indexes, era, repository, request, isPublic, base, name, variant, reference, stamp }
+    const lookup = new IndexLookup(question)
     const kept = lookup.shared()
     const found = kept ?? (await lookup.find(render))
     const reply = 'reply' in found ? this.#prepared(found) : found
@@ -319,10 +322,9 @@ export class RepositoryCall implements RouteCall {
   async piece(key: string, render: () => Promise<Uint8Array>, options?: { isBulk: boolean }): Promise<Uint8Array> {
     // The copy keeps no larger buffer alive.
     const prepare = async () => preparedOf({}, new Uint8Array(await render()), undefined)
-    return (
-      (await this.#parts.indexes.once(`\0${this.#format.name}\0${key}`, prepare, options?.isBulk))?.reply.body ??
-      render()
-    )
+    const { indexes, era } = this.#parts
+    const kept = await indexes.once(`${era}\0\0${this.#format.name}\0${key}`, prepare, options?.isBulk)
+    return kept?.reply.body ?? render()
   }
 
   #prepared(prepared: PreparedReply): Reply {

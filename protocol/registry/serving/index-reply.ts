@@ -1,8 +1,10 @@
 /**
  * Answers with a rendered index: from the cache, or by rendering it once for all who wait. An index is cached in the encoding that the
  * client has asked for. Principals who read different members of a virtual repository share it if the same members provide its package.
+ * The cache outlives the process (kept-indexes.ts), so a key must mean the same after a restart.
  */
 
+import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Repository } from '../../format/repository.js'
 import type { RenderedIndex } from '../../format/route.js'
 import { wantsGzip } from '../../http/compress.js'
@@ -11,12 +13,15 @@ import { type PreparedReply, prepareReply } from '../../http/prepared.js'
 import type { Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { sha256 } from '../../runtime/sha256.js'
 import { isPending, PENDING_HEADER } from '../../stores/metadata/lease.js'
 
 type Render = () => Promise<RenderedIndex | undefined>
 
 export interface IndexQuestion {
   indexes: IndexCache
+  /** From `IndexCache.era`. */
+  era: string
   repository: Repository
   request: HttpRequest
   /** Whether shared caches may keep the reply. */
@@ -29,18 +34,23 @@ export interface IndexQuestion {
   stamp: string
 }
 
+const settingsDigests = new WeakMap<RepositoryRecord, string>()
+
 export class IndexLookup {
   /** The key of the index, unless it depends on more than the package. */
   readonly sharedKey: string
   readonly isGzipWanted: boolean
   readonly #question: IndexQuestion
+  /** The part of the key that is the same on all machines. */
+  readonly #identity: string
 
   constructor(question: IndexQuestion) {
-    const { repository, request, isPublic, base, name, variant, stamp } = question
+    const { era, repository, request, isPublic, base, name, variant, stamp } = question
     this.#question = question
     this.isGzipWanted = wantsGzip(request)
     const form = `${isPublic ? 'public' : ''} ${this.isGzipWanted ? 'gzip' : ''}`
-    this.sharedKey = [repository.record.scope, variant, name, base, stamp, form].join('\0')
+    this.#identity = [settingsDigest(repository.record), variant, name, base, stamp, form].join('\0')
+    this.sharedKey = [era, this.#identity].join('\0')
   }
 
   /** Whether the handler has read nothing but the package so far. */
@@ -86,7 +96,7 @@ export class IndexLookup {
       ...rendered.headers,
     }
     return prepareReply(
-      { headers, body: rendered.body, file: rendered.file, key: this.sharedKey },
+      { headers, body: rendered.body, file: rendered.file, key: this.#identity },
       { isGzipWanted: this.isGzipWanted, limitBytes: indexes.maxEntryBytes },
     )
   }
@@ -109,4 +119,11 @@ export class IndexLookup {
     // Reading the first version throws the reason for which it is blocked.
     for await (const _ of repository.versions(name)) return
   }
+}
+
+/** Identifies a repository and its settings, which a handler may read. Stamps cover the rules, for the packages that they concern. */
+function settingsDigest(record: RepositoryRecord): string {
+  const digest = settingsDigests.get(record) ?? sha256(JSON.stringify({ ...record, rules: undefined })).slice(0, 32)
+  settingsDigests.set(record, digest)
+  return digest
 }

@@ -17,7 +17,7 @@ import type { OtherBlocks } from '../kinds/screened/site.js'
 import { joinReasons, RejudgedReasons } from '../rules/derived.js'
 
 export interface BlocksOfRegistryParts {
-  metadata: Pick<Metadata, 'configured' | 'repositories' | 'scope' | 'file'>
+  metadata: Pick<Metadata, 'clock' | 'configured' | 'repositories' | 'scope' | 'file'>
   advisories?: Pick<KnownAdvisories, 'advisor'> | undefined
   holders?: ((digest: Digest) => Promise<ScopedPath[]>) | undefined
   upstreamOf?: ((record: RepositoryRecord) => UpstreamProtocol | undefined) | undefined
@@ -49,7 +49,8 @@ export class BlocksOfRegistry implements OtherBlocks {
     const oneOfEachFormat = [...new Map(all.map((record) => [record.format, record])).values()]
     const advisors = oneOfEachFormat.flatMap((record) => advisories?.advisor(record) ?? [])
     if (advisors.length === 0 && !all.some(({ rules }) => rules?.blocked.length)) return
-    const joined = joinReasons([{ digest: `c${this.configured}`, about: () => undefined }, ...advisors])
+    const revision = `${metadata.clock.origin}c${this.configured}`
+    const joined = joinReasons([{ digest: revision, about: () => undefined }, ...advisors])
     this.reasons = new RejudgedReasons(joined, () => undefined)
   }
 

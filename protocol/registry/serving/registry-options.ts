@@ -57,6 +57,8 @@ export interface RegistryOptions extends RefusalOptions, Pick<ViewOptions, 'reas
   listings?: { readonly unusedBytes: number }
   /** Default: rendered indexes are kept in memory only. */
   indexFile?: IndexFile | undefined
+  /** Whether a format is part of the program. The code of others can change unnoticed, so their indexes end with the process. Default: none is. */
+  isBuiltIn?: (format: string) => boolean
   /** The clock by which the ages of versions are measured. Default: the machine's. */
   nowMs?: () => number
   /** Learns of the requests that are answered here. Default: nothing is guessed. */

@@ -68,6 +68,7 @@ export class RouteCalls {
         accounts: () => accounts(request.remote),
         signedUrls,
         indexes,
+        era: indexes.era(this.#options.isBuiltIn?.(format.name) === true),
         isPublic: sharedCaches.mayKeep(record),
         isToBeRepeated: !answersGuesses && hot.wants(request) && !hasUrlSignature(request),
         isGuess: answersGuesses,

@@ -2,11 +2,14 @@
  * Tells whether a package name or a path has changed, in any repository, since an earlier moment of this process. It takes the same memory
  * however many there are: names share slots by their hash, so a name may seem changed although another one was. No change is ever missed.
  */
+import { randomUUID } from 'node:crypto'
 import type { Change } from '../../contract/records/changes.js'
 
 const SLOTS = 1 << 16
 
 export class ChangeClock {
+  /** Counters begin anew in each process. A stamp that contains one needs this word too, since rendered indexes outlive the process. */
+  readonly origin: string = randomUUID()
   /** The present moment. It grows with every change. */
   now = 0
   /** The moment of the last change in each slot. Made at the first change, since most states that are opened never see one. */

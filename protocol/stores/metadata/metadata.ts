@@ -44,7 +44,7 @@ export interface Metadata {
   readonly snapshots: SnapshotRows
 
   /** Tells whether a package has changed, or a file has appeared, since an earlier moment. */
-  readonly clock: Pick<ChangeClock, 'now' | 'hasChanged'>
+  readonly clock: Pick<ChangeClock, 'origin' | 'now' | 'hasChanged'>
   /** A counter of this process that grows whenever a package in the scope changes. */
   revision(scope: string): number
   /** The packages that have changed since a revision; '' stands for files alone. undefined: that is not known any more. */

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -86,10 +85,8 @@ test('an index that was read into borrowed memory stays right in the cache when 
   assert.deepEqual(Buffer.from(reply.body), indexOf('stone').reply.body)
 })
 
-test('the file of indexes is removed at the end, and a place that takes no file leaves the cache in memory', async (t) => {
-  const { file, path } = await opened(t, 20_000)
-  await file.close()
-  assert.equal(existsSync(path), false)
+test('a place that takes no file leaves the cache of indexes in memory', async (t) => {
+  const { path } = await opened(t, 20_000)
   assert.equal(await IndexFile.open(join(path, 'nowhere'), 20_000), undefined)
 })
 
@@ -116,4 +113,11 @@ test('large bulk entries of the cache of indexes take memory only if the file ha
     await file.close()
     assert.equal(cache.get('stone') === undefined, hasRoom)
   }
+})
+
+test('two caches over one file agree on the era of lasting entries, and on no other', async (t) => {
+  const { file } = await opened(t, 20_000)
+  const [one, other] = [new IndexCache(10_000, file), new IndexCache(10_000, file)]
+  assert.equal(one.era(true), other.era(true))
+  assert.notEqual(one.era(false), other.era(false))
 })

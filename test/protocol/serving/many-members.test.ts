@@ -125,7 +125,7 @@ describe('a virtual repository with many members, of which every second one is p
     const read = async (principal: Principal): Promise<string> => {
       const repository = fleet.node.repository(all, principal)
       const stamp = await repository.stamp('stone')
-      const about = { base: '', name: 'stone', variant: 'nosy', reference: undefined, isPublic: false, stamp }
+      const about = { era: '', base: '', name: 'stone', variant: 'nosy', reference: undefined, isPublic: false, stamp }
       const lookup = new IndexLookup({ indexes, repository, request: requestOf('GET', '/'), ...about })
       const render = async () => {
         renderings++
