@@ -4,6 +4,7 @@
  * borrows the memory that another cache leaves unused, and gives it back within a second when that one needs it.
  */
 import { LRUCache } from 'lru-cache'
+import { lru } from '../runtime/lru.js'
 import { Turnover } from '../runtime/turnover.js'
 import { type IndexFile, newEra } from './index-file.js'
 import { type PreparedReply, preparedOf } from './prepared.js'
@@ -13,6 +14,8 @@ const LARGEST_BYTES = 8 * 1024 * 1024
 /** In bytes. A smaller bulk entry stays in memory, where it costs little and saves a read. */
 const BULKY_BYTES = 16 * 1024
 const GIVE_BACK_MS = 1000
+/** The indexes whose latest rendering is remembered. Those that change often stay among them. */
+const FOLLOWED = 2000
 
 export class IndexCache {
   /** The largest body that is cached. */
@@ -23,6 +26,8 @@ export class IndexCache {
   readonly #file: IndexFile | undefined
   readonly #turnover: Turnover
   readonly #flights = new Map<string, Promise<PreparedReply | undefined>>()
+  /** The key of the latest rendering, by the name of the index. */
+  readonly #latest = lru<string>(FOLLOWED)
   readonly #ownEra = newEra()
   #giveBack: NodeJS.Timeout | undefined
 
@@ -54,6 +59,16 @@ export class IndexCache {
     this.#kept.set(key, prepared)
     this.#fit()
     void this.#file?.write(key, prepared)
+  }
+
+  /**
+   * Notes that the index with this name was rendered for `key`. Its earlier rendering leaves the memory, which would otherwise fill up with
+   * outdated ones. It stays in the file, since principals with other rights may still get it.
+   */
+  supersede(name: string, key: string): void {
+    const earlier = this.#latest.get(name)
+    if (earlier !== undefined && earlier !== key && this.#file?.has(earlier)) this.#kept.delete(earlier)
+    this.#latest.set(name, key)
   }
 
   /**

@@ -72,6 +72,8 @@ export class HotReplies {
   readonly #turnover: Turnover
   /** The forms of recent requests. Most replies share one of a few. */
   #forms: RequestForm[] = []
+  /** The configuration's version that all replies belong to. */
+  #configured = 0
 
   constructor(parts: HotParts) {
     this.#parts = parts
@@ -101,10 +103,13 @@ export class HotReplies {
   }
 
   remember(request: HttpRequest, made: MadeReply): void {
+    if (made.configured < this.#configured) return
+    // Replies of an earlier configuration are never repeated, and would keep its repositories and rules in memory.
+    if (made.configured > this.#configured) this.#hot.clear()
+    this.#configured = made.configured
     const form = this.#shared(formOf(request))
     const isOutdated = (other: HotReply) =>
-      other.configured !== made.configured ||
-      (isSameForm(other.form, form) && other.repeatable.variant === made.repeatable.variant)
+      isSameForm(other.form, form) && other.repeatable.variant === made.repeatable.variant
     const others = this.#hot.get(request.path)?.filter((other) => !isOutdated(other)) ?? []
     const { configured, record, format, path, subject, drawnFrom, repeatable, progress } = made
     const hot = { configured, record, format, path, subject, drawnFrom, repeatable, progress, form }

@@ -41,16 +41,16 @@ export class IndexLookup {
   readonly sharedKey: string
   readonly isGzipWanted: boolean
   readonly #question: IndexQuestion
-  /** The part of the key that is the same on all machines. */
-  readonly #identity: string
+  /** The key without the era and the stamp. */
+  readonly #name: string
 
   constructor(question: IndexQuestion) {
     const { era, repository, request, isPublic, base, name, variant, stamp } = question
     this.#question = question
     this.isGzipWanted = wantsGzip(request)
     const form = `${isPublic ? 'public' : ''} ${this.isGzipWanted ? 'gzip' : ''}`
-    this.#identity = [settingsDigest(repository.record), variant, name, base, stamp, form].join('\0')
-    this.sharedKey = [era, this.#identity].join('\0')
+    this.#name = [settingsDigest(repository.record), variant, name, base, form].join('\0')
+    this.sharedKey = [era, this.#name, stamp].join('\0')
   }
 
   /** Whether the handler has read nothing but the package so far. */
@@ -75,6 +75,7 @@ export class IndexLookup {
     const found = await indexes.once(isShared ? this.sharedKey : (ownKey ?? this.sharedKey), async () => {
       own = await this.#prepare(render)
       if (!('reply' in own)) return undefined
+      if (isShared && this.isShared) indexes.supersede(this.#name, this.sharedKey)
       if (this.isShared === isShared) return own
       // Rendering has read other packages, which those who wait may not be allowed to see.
       if (ownKey !== undefined) indexes.set(ownKey, own)
@@ -96,7 +97,7 @@ export class IndexLookup {
       ...rendered.headers,
     }
     return prepareReply(
-      { headers, body: rendered.body, file: rendered.file, key: this.#identity },
+      { headers, body: rendered.body, file: rendered.file, key: `${this.#name}\0${stamp}` },
       { isGzipWanted: this.isGzipWanted, limitBytes: indexes.maxEntryBytes },
     )
   }

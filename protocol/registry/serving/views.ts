@@ -119,6 +119,7 @@ const VIEWS = 64
 export class RepositoryViews {
   readonly #options: ViewOptions
   readonly #opened = new Map<string, Opened>()
+  #openedAtLook = 0
   /** The key is the record, because several repositories can share one object of inherited rules. */
   readonly #ruleSets = new WeakMap<RepositoryRecord, RuleSet>()
   readonly #frozen = new WeakMap<RepositoryRecord, ReasonSource[]>()
@@ -452,6 +453,7 @@ export class RepositoryViews {
   #open(record: RepositoryRecord): Opened {
     const known = this.#opened.get(record.scope)
     if (known?.record === record) return known
+    this.#forgetRemoved()
     const opened = {
       record,
       repository: this.#options.open(record),
@@ -459,6 +461,13 @@ export class RepositoryViews {
     }
     this.#opened.set(record.scope, opened)
     return opened
+  }
+
+  /** Looks only when the table has doubled, so that opening a repository stays cheap among thousands. */
+  #forgetRemoved(): void {
+    if (this.#opened.size < 2 * this.#openedAtLook) return
+    for (const scope of this.#opened.keys()) if (!this.#options.metadata.scope(scope)) this.#opened.delete(scope)
+    this.#openedAtLook = this.#opened.size
   }
 
   #safeguardsOf(record: RepositoryRecord): ReasonSource[] {

@@ -355,6 +355,10 @@ export class MetadataState implements Metadata {
     const before = this.#repositories.get(key)
     if (before) this.#scopes.delete(before.scope)
     if (before) this.#numbers.delete(before.scope)
+    if (before && before.scope !== record?.scope) {
+      this.#stamps.delete(before.scope)
+      this.#recent.delete(before.scope)
+    }
     if (record) this.#scopes.set(record.scope, record)
     if (record?.snapshot) this.#rows = this.snapshots.over(this.#stored)
     if (record && number !== undefined) this.#numbers.set(record.scope, number)

@@ -121,3 +121,20 @@ test('two caches over one file agree on the era of lasting entries, and on no ot
   assert.equal(one.era(true), other.era(true))
   assert.notEqual(one.era(false), other.era(false))
 })
+
+test('an index leaves the memory when it is rendered for newer data, and can still be read from the file', async (t) => {
+  const { file } = await opened(t, 1_000_000)
+  const cache = new IndexCache(1_000_000, file)
+  const renderings = { 'stone 1': 'stone', 'pebble 1': 'pebble', 'stone 2': 'stone' }
+  for (const [key, name] of Object.entries(renderings)) {
+    cache.supersede(name, key)
+    cache.set(key, indexOf(key))
+    await file.write('last', indexOf('last'))
+  }
+  assert.deepEqual(await file.read('stone 1'), indexOf('stone 1'))
+  await file.close()
+  assert.deepEqual(
+    Object.keys(renderings).filter((key) => cache.get(key)),
+    ['pebble 1', 'stone 2'],
+  )
+})
