@@ -1,6 +1,10 @@
 /**
  * The first request for an index after a restart, beside the last one before it. One client asks for one package after the other. Other
  * packages are requested first, so that the figure is about the index, and not about code that V8 has yet to compile.
+ *
+ * No index is rendered again. A small one can still miss the aim: before the restart its reply is repeated from memory (hot.ts), while the
+ * first request goes the whole way, and reads the package's stamp from Postgres or LevelDB. If rules concern a package, that request also
+ * reads all its versions, since the stamp counts the hidden ones. The company has no such rules.
  */
 import { randomBytes } from 'node:crypto'
 import type { Row } from '../bench.js'
@@ -28,23 +32,29 @@ const MOST_SLOWER = 2
 /** So many packages are measured, and as many others warm the code. */
 const PACKAGES = 200
 const WARMING_PASSES = 5
-/** The daily scrub would run beside the measurements. */
-const QUIET = { CAIRN_SCRUB_RATE: '0' }
+/** The daily scrub would run beside the measurements. Only a trusted proxy may name any host. */
+const SETTINGS = { CAIRN_SCRUB_RATE: '0', CAIRN_TRUSTED_PROXIES: '127.0.0.1' }
 
 export const restart: CompanyPart = {
   name: 'restart',
-  async run(company, { quick }) {
-    // Indexes contain the address. Ports change with each restart, so clients name a host, for which nothing is rendered at first.
+  async run(company, { quick, say }) {
+    // Indexes contain the address. Ports change with each restart, so the client acts as a proxy for a host,
+    // for which nothing is rendered at first.
     const host = `${randomBytes(4).toString('hex')}.example.com`
     const processes: Record<MachineName, Passes>[] = []
     for (let restarts = 0; restarts <= (quick ? 1 : 5); restarts++) {
-      await company.restart(QUIET)
+      await company.restart(SETTINGS)
       await untilQuiet(company)
       const { primary, edges } = company.cairn
-      processes.push({
+      const passes = {
         primary: await passesAt(company, primary, host),
         node: await passesAt(company, edges[0] ?? '', host),
-      })
+      }
+      processes.push(passes)
+      for (const machine of MACHINES) {
+        const times = Object.values(passes[machine]).map(({ usual }) => median(usual).toFixed(2))
+        say(`${machine}, start ${restarts + 1}: the median index took ${times.join(', then ')} ms`)
+      }
     }
     await company.restart()
     const largest = `of ${company.plan.largestPackage.versions.toLocaleString('en-US')} versions`
@@ -90,7 +100,7 @@ async function passesAt({ plan }: Company, url: string, host: string): Promise<P
     const path = documentPathOf(one)
     const { status, ms } = await connection.request({
       path,
-      headers: { ...NPM_HEADERS, ...accept, host, authorization },
+      headers: { ...NPM_HEADERS, ...accept, 'x-forwarded-host': host, authorization },
     })
     if (status !== 200) throw new Error(`${path} answered ${status}`)
     return ms

@@ -55,8 +55,8 @@ export interface RouteCall<P = Record<string, string>> {
   ): Promise<Reply>
   /**
    * A piece of an index over many packages, from the cache of rendered indexes. All repositories of the format and all principals share it,
-   * so `key` must name everything that the bytes depend on, as the stamps of an outline do. `isBulk`: the piece is only read together with
-   * very many others, so a large one is cached on disk alone.
+   * so `key` must name everything that the bytes depend on, as the stamps of an outline do, and mean the same after a restart.
+   * `isBulk`: the piece is only read together with very many others, so a large one is cached on disk alone.
    */
   piece(key: string, render: () => Promise<Uint8Array>, options?: { isBulk: boolean }): Promise<Uint8Array>
   /** The reply for a recorded file, with length, ETag, Last-Modified, digest headers, immutable caching and ranges. */
