@@ -7,7 +7,7 @@
  *   - Small files (disk/recent.ts, 16 MiB) are the largest part, on the heap and in buffers. The cache takes every file that is read once,
  *     and keeps it after its version was removed, so 1,000 publishes add about 1 MiB.
  *   - The primary's memory of builds (past-builds.ts, 8 million characters) gains 0.7 MiB in 20,000 requests.
- *   - The primary's recent rows (recent-rows.ts, 16 MiB) swing by 4 MiB between two measurements, which alone is more than the aim allows.
+ *   - The primary's recent rows (recent-rows.ts, 16 MiB) gained 4 MiB in about 1,000 publishes. A failed write empties them.
  *   - Memos of unknown names (24 MiB for all memos) gain about 200 bytes for each, and the table of the file of indexes (200,000
  *     records) 70 bytes for each rendering.
  *   - V8's compiled code still gains 1 MiB between 20,000 and 40,000 requests.

@@ -10,6 +10,7 @@ import { z } from 'zod'
 import { IndexFile } from '../../http/index-file.js'
 import { decodeTable, encodeTable, type IndexTable } from '../../http/index-table.js'
 import { abortable } from '../../runtime/abortable.js'
+import { deadline } from '../../runtime/deadline.js'
 import type { Lifetime } from '../../runtime/lifetime.js'
 import { packageRoot } from '../../runtime/package-root.js'
 import { SerialQueue } from '../../runtime/turn.js'
@@ -114,7 +115,7 @@ class SavedTable {
     const { program, log } = this.#options
     const { head } = log.state
     if (program === undefined || head.number < number) return undefined
-    const hash = await abortable(log.hashAt(number), AbortSignal.timeout(WITNESS_MS))
+    const hash = await abortable(log.hashAt(number), deadline(WITNESS_MS))
     return hash && { program, epoch: head.epoch, number, hash: Buffer.from(hash).toString('base64') }
   }
 }
