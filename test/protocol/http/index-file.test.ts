@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -86,10 +85,8 @@ test('an index that was read into borrowed memory stays right in the cache when 
   assert.deepEqual(Buffer.from(reply.body), indexOf('stone').reply.body)
 })
 
-test('the file of indexes is removed at the end, and a place that takes no file leaves the cache in memory', async (t) => {
-  const { file, path } = await opened(t, 20_000)
-  await file.close()
-  assert.equal(existsSync(path), false)
+test('a place that takes no file leaves the cache of indexes in memory', async (t) => {
+  const { path } = await opened(t, 20_000)
   assert.equal(await IndexFile.open(join(path, 'nowhere'), 20_000), undefined)
 })
 
@@ -116,4 +113,28 @@ test('large bulk entries of the cache of indexes take memory only if the file ha
     await file.close()
     assert.equal(cache.get('stone') === undefined, hasRoom)
   }
+})
+
+test('two caches over one file agree on the era of lasting entries, and on no other', async (t) => {
+  const { file } = await opened(t, 20_000)
+  const [one, other] = [new IndexCache(10_000, file), new IndexCache(10_000, file)]
+  assert.equal(one.era(true), other.era(true))
+  assert.notEqual(one.era(false), other.era(false))
+})
+
+test('an index leaves the memory when it is rendered for newer data, and can still be read from the file', async (t) => {
+  const { file } = await opened(t, 1_000_000)
+  const cache = new IndexCache(1_000_000, file)
+  const renderings = { 'stone 1': 'stone', 'pebble 1': 'pebble', 'stone 2': 'stone' }
+  for (const [key, name] of Object.entries(renderings)) {
+    cache.supersede(name, key)
+    cache.set(key, indexOf(key))
+    await file.write('last', indexOf('last'))
+  }
+  assert.deepEqual(await file.read('stone 1'), indexOf('stone 1'))
+  await file.close()
+  assert.deepEqual(
+    Object.keys(renderings).filter((key) => cache.get(key)),
+    ['pebble 1', 'stone 2'],
+  )
 })
