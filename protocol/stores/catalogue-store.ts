@@ -14,6 +14,7 @@ export interface CatalogueRange {
 /** Keys are ordered by their bytes. */
 export interface CatalogueStore {
   get(key: string): Promise<string | undefined>
+  getMany(keys: string[]): Promise<(string | undefined)[]>
   entries(range: CatalogueRange): AsyncIterable<readonly [key: string, text: string]>
   /** The first key in a range, or the last one. */
   first(range: CatalogueRange): Promise<string | undefined>
@@ -56,6 +57,10 @@ export class LevelCatalogueStore implements CatalogueStore {
 
   get(key: string): Promise<string | undefined> {
     return this.#level.get(key)
+  }
+
+  async getMany(keys: string[]): Promise<(string | undefined)[]> {
+    return keys.length === 0 ? [] : this.#level.getMany(keys)
   }
 
   entries({ from, to }: CatalogueRange): AsyncIterable<readonly [string, string]> {
@@ -104,6 +109,10 @@ export class MemoryCatalogueStore implements CatalogueStore {
 
   async get(key: string): Promise<string | undefined> {
     return this.#texts.get(key)
+  }
+
+  async getMany(keys: string[]): Promise<(string | undefined)[]> {
+    return keys.map((key) => this.#texts.get(key))
   }
 
   async *entries(range: CatalogueRange): AsyncGenerator<readonly [string, string], void, undefined> {

@@ -1,6 +1,6 @@
 /**
- * What matches a search. The catalogue finds candidates. Those of repositories with rules, or where the principal may see some files only,
- * are read and matched again, so that nothing hidden is found.
+ * What matches a search. The catalogue finds candidates, with its index where it can. Those of repositories with rules, or where the principal
+ * may see some files only, are read and matched again, so that nothing hidden is found.
  */
 
 import type { PackageFile } from '../../contract/records/files.js'
@@ -9,10 +9,12 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { VersionRefusal } from '../../format/reason.js'
 import type { Catalogue } from './catalogue.js'
 import { type CatalogueEntry, licenceOf, readEntry } from './entry.js'
+import type { SortedLines } from './lines.js'
 import { type CatalogueMatch, fold } from './match.js'
 import { type CatalogueQuery, nameInFile } from './query.js'
 import { mayRefuse } from './refused.js'
-import { findEntries, findSimilar, matchDescribed } from './scan.js'
+import { findEntries, findSimilar, isSelective, likelyEntries, likelySimilar, matchDescribed } from './scan.js'
+import type { SearchedRepositories } from './searched.js'
 import { type Blocks, SeenLines } from './seen-lines.js'
 import { CatalogueView, describeKnown, ignoreRefusal, type ViewParts } from './view.js'
 
@@ -22,6 +24,7 @@ export interface CatalogueParts extends ViewParts {
     | 'texts'
     | 'needs'
     | 'seen'
+    | 'searched'
     | 'largePackages'
     | 'refusedVersions'
     | 'offers'
@@ -61,6 +64,8 @@ interface Searched {
   lines: SeenLines
 }
 
+type SearchedLines = Record<'texts' | 'needs', Blocks>
+
 /** Ways to find packages: as typed, by names in another spelling (1), by names with slips. */
 const TYPED = 0
 export const MISTYPED = 2
@@ -68,8 +73,7 @@ export const MISTYPED = 2
 export const MANY_REPOSITORIES = 100
 
 export interface SearchQuestion {
-  /** Local and remote repositories. */
-  records: readonly RepositoryRecord[]
+  repositories: SearchedRepositories
   query: CatalogueQuery
   /** Only packages whose licence is written exactly like this. */
   licence?: string | undefined
@@ -77,12 +81,12 @@ export interface SearchQuestion {
 
 export class PackageSearch {
   readonly #catalogue: CatalogueParts['catalogue']
-  readonly #searched: readonly Searched[]
+  readonly #open: (record: RepositoryRecord) => Searched
   readonly #question: SearchQuestion
 
   constructor(parts: CatalogueParts, principal: Principal, question: SearchQuestion) {
     this.#catalogue = parts.catalogue
-    this.#searched = [...searchedIn(parts, principal, question.records).values()]
+    this.#open = searchedOpener(parts, principal)
     this.#question = question
   }
 
@@ -97,7 +101,8 @@ export class PackageSearch {
     const { offers } = this.#catalogue
     const { licence } = this.#question
     const queries = new Map<string, CatalogueQuery>()
-    await eachSearched(this.#catalogue, this.#searched, async ({ record, view, lines }, held) => {
+    const { records, picked } = await this.#narrowed(way)
+    const visit = async ({ record, view, lines }: Searched, held: SearchedLines) => {
       const { isWhole } = lines
       const listed = new Set<string>()
       const add = (isFromIndex: boolean) => (name: string, line: string, match: CatalogueMatch) => {
@@ -113,9 +118,27 @@ export class PackageSearch {
         way === TYPED
           ? findEntries(all, record.scope, query, add(isFromIndex))
           : findSimilar(all.texts, record.scope, query, way === MISTYPED, add(isFromIndex))
-      if (record.type === 'remote') await findIn({ ...held, texts: lines.texts(offers.texts) }, true)
+      if (record.type === 'remote' && !picked?.has(record.scope))
+        await findIn({ ...held, texts: lines.texts(offers.texts) }, true)
       await findIn(held, false)
-    })
+    }
+    await eachSearched(this.#catalogue, records.map(this.#open), visit, picked)
+  }
+
+  /** The repositories in which something may match. `picked`: the only lines that may match, where the index can tell. */
+  async #narrowed(
+    way: number,
+  ): Promise<{ records: readonly RepositoryRecord[]; picked?: ReadonlyMap<string, string> }> {
+    const { records, plain, others } = this.#question.repositories
+    const query = folded(this.#question.query)
+    if (way === TYPED && !isSelective(query)) return { records }
+    const isPlain = (scope: string) => plain.has(scope)
+    const lines = await this.#catalogue.texts.pick((index) =>
+      way === TYPED ? likelyEntries(index, query, isPlain) : likelySimilar(index, query, way === MISTYPED, isPlain),
+    )
+    if (!lines) return { records }
+    const scopes = [...lines.byScope.keys(), ...lines.unindexed]
+    return { records: [...others, ...scopes.flatMap((scope) => plain.get(scope) ?? [])], picked: lines.byScope }
   }
 
   /** Whether the catalogue alone can decide which packages match, among those that the principal may see completely. */
@@ -135,49 +158,66 @@ export class PackageSearch {
   }
 }
 
-/** The repositories come in the order of their scopes, which is that of the catalogue. */
-export function searchedIn(
-  parts: CatalogueParts,
-  principal: Principal,
-  records: readonly RepositoryRecord[],
-): Map<RepositoryRecord, Searched> {
-  const sorted = records.toSorted((a, b) => (a.scope < b.scope ? -1 : 1))
-  return new Map(
-    sorted.map((record) => {
-      const view = CatalogueView.ofStored(parts, record, principal)
-      return [record, { record, view, lines: new SeenLines(view, parts.catalogue.seen) }]
-    }),
-  )
+/** Returns a function that opens each repository once for a search. */
+export function searchedOpener(parts: CatalogueParts, principal: Principal): (record: RepositoryRecord) => Searched {
+  const opened = new Map<RepositoryRecord, Searched>()
+  return (record) => {
+    const known = opened.get(record)
+    if (known) return known
+    const view = CatalogueView.ofStored(parts, record, principal)
+    const searched = { record, view, lines: new SeenLines(view, parts.catalogue.seen) }
+    opened.set(record, searched)
+    return searched
+  }
 }
 
-/** Calls `visit` for one repository after another, with its lines as the principal sees them. */
+/**
+ * Calls `visit` for one repository after another, in the order of the catalogue, with its lines as the principal sees them. `picked`: texts
+ * that take the place of all those of their scopes.
+ */
 export async function eachSearched(
-  catalogue: Pick<Catalogue, 'texts' | 'needs'>,
+  catalogue: Record<'texts' | 'needs', SortedLines>,
   searched: readonly Searched[],
-  visit: (one: Searched, lines: Record<'texts' | 'needs', Blocks>) => Promise<void>,
+  visit: (one: Searched, lines: SearchedLines) => Promise<void>,
+  picked: ReadonlyMap<string, string> = new Map(),
 ): Promise<void> {
-  const sweeps = searched.length < MANY_REPOSITORIES ? [] : [catalogue.texts.sweep(), catalogue.needs.sweep()]
-  const [texts = catalogue.texts, needs = catalogue.needs] = sweeps
+  const textSweep = searched.length - picked.size < MANY_REPOSITORIES ? undefined : catalogue.texts.sweep()
+  const needSweep = searched.length < MANY_REPOSITORIES ? undefined : catalogue.needs.sweep()
+  const needs = needSweep ?? catalogue.needs
   try {
-    for (const one of searched)
+    for (const one of searched.toSorted((a, b) => (a.record.scope < b.record.scope ? -1 : 1))) {
+      const block = picked.get(one.record.scope)
+      const texts = block === undefined ? (textSweep ?? catalogue.texts) : onlyBlock(block)
       await visit(one, { texts: one.lines.texts(texts), needs: one.lines.needs(texts, needs) })
+    }
   } finally {
-    await Promise.all(sweeps.map((sweep) => sweep.close()))
+    await Promise.all([textSweep?.close(), needSweep?.close()])
+  }
+}
+
+function onlyBlock(block: string): Blocks {
+  return {
+    async *blocks() {
+      yield block
+    },
   }
 }
 
 /** Names in the spelling of the format. */
 function queryFor(query: CatalogueQuery, { format }: CatalogueView): CatalogueQuery {
   const name = (text: string) => format?.grammar?.name?.(text) ?? text
-  const { file, words } = query
+  const { file, words, depends } = query
   const inFile = file === undefined ? [] : [(nameInFile(file) ?? file).toLowerCase()]
+  return folded({ ...query, words: [...words, ...inFile.map(name)], depends: depends.map(name) })
+}
+
+function folded(query: CatalogueQuery): CatalogueQuery {
   return {
     ...query,
-    words: [...words, ...inFile.map(name)].map(fold),
+    words: query.words.map(fold),
     licences: query.licences.map(fold),
     keywords: query.keywords.map(fold),
     properties: query.properties.map(fold),
-    depends: query.depends.map(name),
   }
 }
 

@@ -19,11 +19,13 @@ import type { CatalogueStore } from '../../stores/catalogue-store.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { changedPackage } from '../../stores/metadata/reduce.js'
 import { describePackage, unknownEntry, writeEntry } from './entry.js'
+import { IndexedLines } from './indexed-lines.js'
 import { LargePackages } from './large-packages.js'
 import { SortedLines } from './lines.js'
 import { OfferedPackages } from './offers.js'
 import { readAhead } from './read-ahead.js'
 import { readPackage, type ShownPackage, withNewestInFull } from './reader.js'
+import { SearchedMemo } from './searched.js'
 import { seenBlocks } from './seen-lines.js'
 
 export interface CatalogueOptions {
@@ -58,10 +60,12 @@ const READER_PATIENCE_MS = 1000
 const MANY = 50
 
 export class Catalogue {
-  readonly texts: SortedLines
+  readonly texts: IndexedLines
   readonly needs: SortedLines
   /** Lines that were judged for principals who may see a part of a repository only. */
   readonly seen = seenBlocks()
+  /** The repositories that each principal's searches cover. */
+  readonly searched = new SearchedMemo()
   readonly largePackages = new LargePackages<ShownPackage>()
   readonly refusedVersions = new LargePackages<Pick<ShownPackage, 'versions'>>()
   /** What upstreams list. */
@@ -88,7 +92,7 @@ export class Catalogue {
 
   constructor(options: CatalogueOptions) {
     this.#options = options
-    this.texts = new SortedLines(options.store, 'text')
+    this.texts = new IndexedLines(options.store, 'text')
     this.needs = new SortedLines(options.store, 'need')
     const { metadata, store, open } = options
     this.offers = new OfferedPackages({ metadata, store, open: (record, file) => open(record).open(file) })
@@ -172,7 +176,7 @@ export class Catalogue {
 
   /** Whether the catalogue has all changes of these repositories. */
   isCurrent(records: readonly RepositoryRecord[]): boolean {
-    return this.isComplete && !records.some(({ scope }) => this.#unwritten.has(scope))
+    return this.isComplete && (this.#unwritten.size === 0 || !records.some(({ scope }) => this.#unwritten.has(scope)))
   }
 
   /** Waits a moment for the changes so far of these repositories. False: the catalogue may still lack some of them. */
@@ -260,7 +264,10 @@ export class Catalogue {
     const { head } = metadata
     const { version, epoch, number, formats } = readPosition(await store.get(POSITION))
     const isUsable = epoch === head.epoch && number <= head.number
-    if (!isUsable) await store.clear({ from: '', to: '\u{10ffff}' })
+    if (!isUsable) {
+      await store.clear({ from: '', to: '\u{10ffff}' })
+      this.texts.dropIndex()
+    }
     // After an upgrade, searches use the earlier entries until they are replaced.
     const since = isUsable && version === VERSION ? number : 0
     // Entries that were made before a format's module was loaded lack what only the format can read.

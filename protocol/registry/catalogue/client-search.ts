@@ -10,6 +10,7 @@ import { Best } from './best.js'
 import type { Catalogue } from './catalogue.js'
 import { fold } from './match.js'
 import { findEntries } from './scan.js'
+import { copied } from './trigram-index.js'
 import { ignoreRefusal } from './view.js'
 
 /** A user who has just published a package expects to find it. */
@@ -68,9 +69,4 @@ async function usable(
 
 function inOrder(a: ClientMatch, b: ClientMatch): number {
   return a.rank - b.rank || a.name.length - b.name.length || (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)
-}
-
-/** A part of a text keeps the whole text in memory, here a block of the catalogue. */
-function copied(text: string): string {
-  return Buffer.from(text).toString()
 }

@@ -1,6 +1,6 @@
 /**
- * Sorted lines of text, one for each package of a repository, in blocks of about 32,000 characters. A search reads all of them in
- * order, so there is no index of words to maintain, parts of names are found like whole ones, and a change replaces a single block.
+ * Sorted lines of text, one for each package of a repository, in blocks of about 4,000 characters. A list reads them in order, a search
+ * reads the few blocks that its index names (indexed-lines.ts), and a change replaces a single block.
  *
  * A line begins with the name and a tab. The key of a block is not greater than any name in it, and that of the first block is empty.
  */
@@ -8,7 +8,7 @@
 import { byBytes } from '../../runtime/byte-order.js'
 import type { CatalogueStore } from '../../stores/catalogue-store.js'
 
-const BLOCK_CHARACTERS = 32 * 1024
+const BLOCK_CHARACTERS = 4 * 1024
 const TAB = '\t'
 
 export interface LineSweep extends Pick<SortedLines, 'blocks'> {
@@ -95,8 +95,18 @@ export class SortedLines {
       const changed = names.slice(start, i).map((one): [string, string | undefined] => [one, lines.get(one)])
       const text = (await this.#store.get(key)) ?? ''
       const blocks = this.#blocksOf(scope, key, merged(linesOf(text), changed))
-      if (blocks.size > 1 || (blocks.get(key) ?? '') !== text) await this.#store.write(blocks)
+      if (blocks.size > 1 || (blocks.get(key) ?? '') !== text) await this.write(scope, blocks)
     }
+  }
+
+  /** Writes blocks of a scope by their keys. */
+  protected write(_scope: string, blocks: ReadonlyMap<string, string | undefined>): Promise<void> {
+    return this.#store.write(blocks)
+  }
+
+  protected async *allBlocks(): AsyncGenerator<{ scope: string; key: string; block: string }, void, undefined> {
+    for await (const [key, block] of this.#store.entries({ from: `${this.#table}\0`, to: `${this.#table}\x01` }))
+      yield { scope: key.split('\0')[1] ?? '', key, block }
   }
 
   /** The scopes that have lines. */
@@ -148,7 +158,7 @@ function nameOf(line: string): string {
   return line.slice(0, line.indexOf(TAB))
 }
 
-function linesOf(text: string): string[] {
+export function linesOf(text: string): string[] {
   return text === '' ? [] : text.slice(0, -1).split('\n')
 }
 

@@ -22,8 +22,9 @@ export interface CatalogueMatch {
   reason: MatchReason
 }
 
+/** Shorter texts are not looked for in other spellings. */
+export const LEAST_RESPELT = 4
 /** Ranks of a word: the whole name, its beginning, the beginning of a word in it, a part of it, a keyword, the description. */
-const LEAST_RESPELT = 4
 const [EXACT, BEGINNING, WORD, PART, KEYWORD, DESCRIPTION] = [0, 1, 2, 3, 4, 5]
 
 /** Judges the texts of an entry. undefined: it does not match. */
@@ -68,11 +69,11 @@ export function rankInName(name: string, words: readonly string[]): number | und
 
 /**
  * How texts are compared: in lowercase, with hyphens for underscores, because the names of crates and Python projects may be written with
- * either. Every character keeps its position. If some letter has a longer lowercase form, only A to Z are converted.
+ * either. Every character keeps its position. Only İ has a longer lowercase form, and stays as it is.
  */
 export function fold(text: string): string {
   const lower = text.toLowerCase()
-  const kept = lower.length === text.length ? lower : text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+  const kept = lower.length === text.length ? lower : text.replace(/[^İ]+/g, (letters) => letters.toLowerCase())
   return kept.replaceAll('_', '-')
 }
 
@@ -92,7 +93,7 @@ export function rankRespelt(name: string, plain: string): number | undefined {
 }
 
 /** Number of wrong letters that are forgiven in a text. */
-function mostSlips(plain: string): number {
+export function mostSlips(plain: string): number {
   return plain.length < 5 ? 0 : plain.length < 9 ? 1 : 2
 }
 
@@ -101,7 +102,7 @@ function mostSlips(plain: string): number {
  * few names have to be compared.
  */
 export function likelyPlaces(plain: string, isMistyped: boolean): RegExp {
-  const length = Math.max(1, Math.floor(plain.length / (isMistyped ? mostSlips(plain) + 1 : 1)))
+  const length = Math.max(1, Math.floor([...plain].length / (isMistyped ? mostSlips(plain) + 1 : 1)))
   const pieces = plain.match(new RegExp(`.{${length}}`, 'gsu')) ?? []
   const letters = (piece: string) => [...piece].map((one) => one.replace(/[\\^$.*+?()[\]{}|]/, '\\$&'))
   return new RegExp(pieces.map((piece) => letters(piece).join(SEPARATORS.source.replace('+', '*'))).join('|'), 'g')
@@ -115,16 +116,24 @@ export function rankMistyped(name: string, plain: string): number | undefined {
   const letters = plainName(name)
   if (most === 0 || letters.length < plain.length - most) return undefined
   // The distances between the first letters of the text and what ends at the current letter of the name (Sellers' algorithm).
-  const distances = Array.from({ length: plain.length + 1 }, (_, i) => i)
-  let best = plain.length
-  for (const letter of letters) {
-    let diagonal = 0
-    for (let i = 1; i <= plain.length; i++) {
-      const [above, left] = [distances[i] ?? 0, distances[i - 1] ?? 0]
-      distances[i] = Math.min(diagonal + (plain[i - 1] === letter ? 0 : 1), above + 1, left + 1)
+  // Those beyond `reach` are too large to matter, and are not worked out (Ukkonen's cut-off).
+  const distances: number[] = []
+  for (let i = 0; i <= most; i++) distances.push(i)
+  let reach = most
+  let best = most + 1
+  for (let at = 0; at < letters.length; at++) {
+    const letter = letters.codePointAt(at) ?? 0
+    if (letter > 0xffff) at++
+    if (reach < plain.length) distances[++reach] = most + 1
+    let [diagonal, left] = [0, 0]
+    for (let i = 1; i <= reach; i++) {
+      const above = distances[i] ?? 0
+      left = Math.min(diagonal + (plain.charCodeAt(i - 1) === letter ? 0 : 1), above + 1, left + 1)
+      distances[i] = left
       diagonal = above
     }
-    best = Math.min(best, distances[plain.length] ?? best)
+    if (reach === plain.length) best = Math.min(best, left)
+    while ((distances[reach] ?? 0) > most) reach--
   }
   return best <= most ? best : undefined
 }

@@ -6,8 +6,10 @@ import { readNeeds, readTexts } from './entry.js'
 import {
   type CatalogueMatch,
   fold,
+  LEAST_RESPELT,
   likelyPlaces,
   matchEntry,
+  mostSlips,
   plainName,
   rankInName,
   rankMistyped,
@@ -15,8 +17,10 @@ import {
 } from './match.js'
 import type { CatalogueQuery, EntryQuery } from './query.js'
 import type { Blocks } from './seen-lines.js'
+import { type IndexedLine, TRIGRAM, type TrigramIndex } from './trigram-index.js'
 
 type Lines = Record<'texts' | 'needs', Blocks>
+type IsSearched = (scope: string) => boolean
 
 /** Calls `found` for each package that matches; `line`: its entry. */
 export async function findEntries(
@@ -83,6 +87,36 @@ export async function findSimilar(
       found(name, block.slice(start, end), { rank, reason: 'name' })
     }
   }
+}
+
+/** The indexed lines that `findEntries` may find. */
+export function likelyEntries(index: TrigramIndex, query: EntryQuery, isSearched: IsSearched): IndexedLine[] {
+  return index.containing(requiredTexts(query)).filter(({ scope }) => isSearched(scope))
+}
+
+/** Whether an index can tell lines that `findEntries` will not find. */
+export function isSelective(query: EntryQuery): boolean {
+  return requiredTexts(query).some((text) => plainName(text).length >= TRIGRAM)
+}
+
+function requiredTexts({ words, keywords, properties }: EntryQuery): string[] {
+  return [...words, ...keywords, ...properties]
+}
+
+/** The indexed lines that `findSimilar` may find. */
+export function likelySimilar(
+  index: TrigramIndex,
+  { words }: CatalogueQuery,
+  isMistyped: boolean,
+  isSearched: IsSearched,
+): IndexedLine[] {
+  const plain = plainName(words.join(''))
+  const rankOf = isMistyped ? rankMistyped : rankRespelt
+  if (isMistyped ? mostSlips(plain) === 0 : plain.length < LEAST_RESPELT) return []
+  return index
+    .resembling(plain, isMistyped ? mostSlips(plain) : 0)
+    .filter(({ scope, name }) => isSearched(scope) && rankOf(name, plain) !== undefined)
+    .filter(({ name }) => rankInName(fold(name), words) === undefined)
 }
 
 /** A search asks about each repository with the same query. */

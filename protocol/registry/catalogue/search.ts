@@ -11,7 +11,7 @@ import {
   type PackageHit,
   type PackageSearch,
   type SearchCandidate,
-  searchedIn,
+  searchedOpener,
 } from './candidates.js'
 import { describePackage, modifiedMs, readNeeds } from './entry.js'
 import { mayRefuse } from './refused.js'
@@ -95,28 +95,21 @@ export async function searchDependents(
   { after, limit }: SearchPage,
 ): Promise<{ found: Dependent[]; next: string | null }> {
   const start = after === undefined ? undefined : placeOf(after, placeShape)
-  const searched = searchedIn(parts, principal, records)
+  const open = searchedOpener(parts, principal)
   const place = (one: Dependent): Place => [0, 0, one.name, one.record.key]
   const find = async (last: Dependent | undefined, most: number) => {
     const best = new Best<Dependent>(most, (a, b) => compare(place(a), place(b)))
     const from = last ? place(last) : start
-    await eachSearched(
-      parts.catalogue,
-      [...searched.values()],
-      async ({ record, view, lines: { isWhole } }, { needs }) => {
-        await findDependents(needs, record.scope, name, (found) => {
-          const one = { record, ...found }
-          const isBefore = from !== undefined && compare(place(one), from) <= 0
-          if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
-        })
-      },
-    )
+    await eachSearched(parts.catalogue, records.map(open), async ({ record, view, lines: { isWhole } }, { needs }) => {
+      await findDependents(needs, record.scope, name, (found) => {
+        const one = { record, ...found }
+        const isBefore = from !== undefined && compare(place(one), from) <= 0
+        if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
+      })
+    })
     return best
   }
-  const show = async (one: Dependent) => {
-    const view = searched.get(one.record)?.view
-    return view && visibleDependent(view, one, name)
-  }
+  const show = (one: Dependent) => visibleDependent(open(one.record).view, one, name)
   const { found, last } = await shownPage(limit, find, show)
   return { found, next: last ? cursorAt(place(last)) : null }
 }

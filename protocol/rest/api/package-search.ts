@@ -12,6 +12,7 @@ import { countPackages, SearchCounts } from '../../registry/catalogue/counts.js'
 import { unknownEntry } from '../../registry/catalogue/entry.js'
 import { parseQuery } from '../../registry/catalogue/query.js'
 import { searchDependents, searchPackages } from '../../registry/catalogue/search.js'
+import { SearchedRepositories } from '../../registry/catalogue/searched.js'
 import { CatalogueView } from '../../registry/catalogue/view.js'
 import { after, limit } from '../shapes/page.js'
 import { dependentList, foundPackageList, type searchCountsShape } from '../shapes/search.js'
@@ -44,9 +45,10 @@ export function packageSearchEndpoints(reads: ReadOptions) {
       reply: foundPackageList,
       handle: async ({ query, principal }) => {
         const parsed = parseQuery(query.q)
-        const records = repositoriesToSearch(reads, principal, query)
+        const repositories = searched(reads, principal, query)
+        const { records } = repositories
         const find = async (isComplete: boolean) => {
-          const search = new PackageSearch(reads, principal, { records, query: parsed, licence: query.licence })
+          const search = new PackageSearch(reads, principal, { repositories, query: parsed, licence: query.licence })
           const page =
             parsed.checksum === undefined
               ? await searchPackages(search, query)
@@ -108,7 +110,7 @@ export function packageSearchEndpoints(reads: ReadOptions) {
       handle: async ({ query, principal }) => {
         const format = ownFormatName(reads.formats, query.format)
         const name = reads.formats.find((one) => one.name === format)?.grammar?.name?.(query.package)
-        const records = repositoriesToSearch(reads, principal, query)
+        const { records } = searched(reads, principal, query)
         const { found, next } = await searchDependents(reads, principal, records, name ?? query.package, query)
         return {
           items: found.map(({ record, name: by, version, range }) => ({
@@ -143,11 +145,22 @@ function countsJson(counts: SearchCounts): z.output<typeof searchCountsShape> {
   }
 }
 
+interface SearchPlace {
+  format?: string | undefined
+  repository?: string | undefined
+}
+
+function searched(reads: ReadOptions, principal: Principal, place: SearchPlace): SearchedRepositories {
+  const find = () => repositoriesToSearch(reads, principal, place)
+  if (place.repository !== undefined) return new SearchedRepositories(reads, principal, find())
+  return reads.catalogue.searched.get(reads, principal, JSON.stringify([place.format]), find)
+}
+
 /** The repositories to search. A virtual one stands for its members. Those of formats that this machine lacks are skipped. */
 function repositoriesToSearch(
   { metadata, gate, members, formats }: ReadOptions,
   principal: Principal,
-  { format: given, repository }: { format?: string | undefined; repository?: string | undefined },
+  { format: given, repository }: SearchPlace,
 ): RepositoryRecord[] {
   const format = ownFormatName(formats, given)
   const named = repository === undefined ? undefined : metadata.repository(repository)
