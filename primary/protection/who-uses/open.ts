@@ -47,6 +47,8 @@ export function openWhoUses(settings: PrimarySettings, parts: WhoUsesParts): Who
   const { pool, state: metadata, ledger, logReader } = storage
   const { ending } = life
   const usedNames = new UsedNames(pool)
+  // The first search tries again after a failure, and reports it.
+  usedNames.read().catch(() => undefined)
   const onAdded = (keys: string[]): void => {
     usedNames.add(keys)
     warnings.markAdded(keys)
