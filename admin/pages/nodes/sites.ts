@@ -24,7 +24,10 @@ const overview: AdminPage = {
   show: async (context) => {
     const { rest, query, forms, administers, nowMs } = context
     const period = periodOf(query)
-    const { sites } = await rest.get(api`/mesh/sites`, sitesShape, { period })
+    const [{ sites }, history] = await Promise.all([
+      rest.get(api`/mesh/sites`, sitesShape, { period, between: 'false' }),
+      historyOf(context),
+    ])
     const head = {
       title: 'Sites',
       ...(administers && { create: { text: 'Join a node', path: adminPath`/nodes/join` } }),
@@ -34,7 +37,6 @@ const overview: AdminPage = {
         ...head,
         content: html`<p class="empty">No node has joined. A node keeps packages close to their users.</p>`,
       }
-    const history = await historyOf(context)
     const wanted = (query.get('name') ?? '').trim().toLowerCase()
     const found = sites.filter(({ site, region }) => `${site} ${region ?? ''}`.toLowerCase().includes(wanted))
     const { items, links } = partOf(found, context)

@@ -20,6 +20,13 @@ export interface Reporter {
   site: string
 }
 
+/** What a node got from a peer at another site. */
+export interface SentBytes {
+  node: string
+  peer: string
+  bytes: number
+}
+
 const SUMS = COUNT_NAMES.map((name) => `sum(${name}) as ${name}`).join(', ')
 const ADD_REPORT = `
   with fresh as (
@@ -81,9 +88,8 @@ export class StoredCounts {
     return (await this.#pool.query<NodeCounts & { node: string }>(text, values)).rows
   }
 
-  /** The bytes that each node got from each peer at another site. */
-  async bySender(span: PeriodSpan): Promise<{ node: string; peer: string; bytes: number }[]> {
-    const { rows } = await this.#pool.query<{ node: string; peer: string; bytes: number }>(
+  async bySender(span: PeriodSpan): Promise<SentBytes[]> {
+    const { rows } = await this.#pool.query<SentBytes>(
       `select node, key as peer, sum(value::float8) as bytes from node_counts, jsonb_each_text(senders)
        where hours = $1 and start >= $2 and from_afar > 0 group by node, key`,
       [span.rowHours.totals, new Date(span.sinceMs)],

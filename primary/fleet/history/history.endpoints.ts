@@ -34,9 +34,15 @@ export function historyEndpoints(parts: HistoryParts) {
       path: `${API}/mesh/sites`,
       summary: 'Lists the sites with their troubles and their figures for a period',
       access: 'auditor',
-      query: z.object({ period }),
+      query: z.object({
+        period,
+        between: z
+          .enum(['true', 'false'])
+          .default('true')
+          .meta({ description: 'false leaves `between` empty, which is faster' }),
+      }),
       reply: sitesShape,
-      handle: ({ query }) => sitesOf(parts, query.period),
+      handle: ({ query }) => sitesOf(parts, query.period, query.between === 'true'),
     }),
   ]
 }

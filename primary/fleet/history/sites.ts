@@ -4,9 +4,9 @@ import type { HistoryPeriod, siteShape, sitesShape } from '../../../protocol/res
 import { troubleOf } from '../../../protocol/rest/shapes/node-trouble.js'
 import type { NodeView } from '../node-views.js'
 import { nodeJson } from '../nodes.endpoints.js'
-import { sumOf } from './counts.js'
+import { type SentBytes, sumOf } from './counts.js'
 import { figuresOf, type NodeFigures } from './figures.js'
-import { type PeriodSpan, spanOf } from './periods.js'
+import { spanOf } from './periods.js'
 import { type HistoryParts, hasFullCache, type RosterNode, readRoster, silentSinceMs } from './roster.js'
 import { slownessOf } from './slowness.js'
 
@@ -16,12 +16,16 @@ type Site = z.output<typeof siteShape>
 /** A site needs attention if so many of its requests have failed, both as a number and as a share. */
 const MANY_FAILURES = { count: 20, share: 0.05 }
 
-export async function sitesOf(parts: HistoryParts, period: HistoryPeriod): Promise<Sites> {
+/** The traffic between sites takes longer than all the rest, and is left out unless `withBetween` is true. */
+export async function sitesOf(parts: HistoryParts, period: HistoryPeriod, withBetween: boolean): Promise<Sites> {
   const nowMs = parts.nodeHistory.nowMs()
   const span = spanOf(period, nowMs)
-  const roster = await readRoster(parts)
-  const counts = new Map((await parts.nodeHistory.counts.byNode(span)).map((one) => [one.node, one]))
-  const outages = new Map((await parts.nodeHistory.outages.byNode(span.sinceMs)).map((one) => [one.node, one]))
+  const [roster, counts, outages, sent] = await Promise.all([
+    readRoster(parts),
+    parts.nodeHistory.counts.byNode(span).then(byNode),
+    parts.nodeHistory.outages.byNode(span.sinceMs).then(byNode),
+    withBetween ? parts.nodeHistory.counts.bySender(span) : [],
+  ])
 
   const sites = [...Map.groupBy(roster.values(), ({ site }) => site)].map(([site, there]): Site => {
     const members = there.flatMap(({ member }) => member ?? [])
@@ -48,8 +52,12 @@ export async function sitesOf(parts: HistoryParts, period: HistoryPeriod): Promi
     since: new Date(span.sinceMs).toISOString(),
     total: figuresOf(sumOf([...counts.values()])),
     sites: sites.filter(({ nodes, figures }) => nodes > 0 || figures !== null).sort(byTrouble),
-    between: await betweenSites(parts, span, roster),
+    between: betweenSites(parts, sent, roster),
   }
+}
+
+function byNode<T extends { node: string }>(rows: readonly T[]): Map<string, T> {
+  return new Map(rows.map((row) => [row.node, row]))
 }
 
 /** Offline nodes come first, since a page names only the first trouble of a site. */
@@ -76,14 +84,14 @@ function byTrouble(a: Site, b: Site): number {
   return rank(a) - rank(b) || waitOf(b) - waitOf(a) || (a.site < b.site ? -1 : 1)
 }
 
-async function betweenSites(
-  { nodeHistory, metadata }: HistoryParts,
-  span: PeriodSpan,
+function betweenSites(
+  { metadata }: HistoryParts,
+  sent: readonly SentBytes[],
   roster: ReadonlyMap<string, RosterNode>,
-): Promise<Sites['between']> {
+): Sites['between'] {
   const siteOfPeer = new Map(metadata.accessAll('node').map(({ id, peer }) => [peer, roster.get(id)?.site]))
   const pairs = new Map<string, Sites['between'][number]>()
-  for (const { node, peer, bytes } of await nodeHistory.counts.bySender(span)) {
+  for (const { node, peer, bytes } of sent) {
     const [one, other] = [roster.get(node)?.site, siteOfPeer.get(peer)].sort()
     if (one === undefined || other === undefined || one === other) continue
     const key = JSON.stringify([one, other])

@@ -58,6 +58,8 @@ describe('the history of a fleet', () => {
       'Berlin,Oslo',
       'Singapore,Sydney',
     ])
+    const quick = await sites('between=false')
+    assert.deepEqual([quick.between, quick.total], [[], week.total])
 
     const { total, steps, outages } = await history('site=Lisbon')
     const lisbon = week.sites.find(({ site }) => site === 'Lisbon')
