@@ -24,6 +24,8 @@ interface ReadSubject {
   what: string
   /** Default: the administrator asks. */
   isByUser?: true
+  /** Default: `MOST_RATIO`. */
+  mostRatio?: number
   /** More than the measurements need, and in no particular order. */
   paths(plan: CompanyPlan, packages: readonly PlannedPackage[]): string[]
 }
@@ -56,6 +58,7 @@ const READS: readonly ReadSubject[] = [
   },
   {
     what: 'a search for a package by its name',
+    mostRatio: 2,
     isByUser: true,
     paths: (_, packages) =>
       packages.slice(0, SEARCHES).map(({ name }) => `/api/v1/search/packages?${new URLSearchParams({ q: name })}`),
@@ -75,14 +78,20 @@ export const growth: CompanyPart = {
     try {
       for (const company of [large, small]) await restartCold(company, { CAIRN_SCRUB_RATE: '0' })
       for (const company of [large, small]) await untilQuiet(company)
-      const row = (what: string, of: (company: Company) => Measurement) =>
-        compare(`${what} ÷ with a tenth of the versions`, of(large), of(small), context)
+      const row = (what: string, of: (company: Company) => Measurement, mostRatio = MOST_RATIO) =>
+        compare(`${what} ÷ with a tenth of the versions`, [of(large), of(small)], mostRatio, context)
       const rows: Row[] = []
       for (const subject of READS) {
         const available = subject.paths(small.plan, ordinaryPackages(small.plan)).length
         const count = Math.min(MOST_REQUESTS, Math.floor(available / (pairCount(context) + 1)))
         for (const where of ['the primary', 'a node'] as const)
-          rows.push(await row(`${subject.what} at ${where}`, (company) => reading(company, where, subject, count)))
+          rows.push(
+            await row(
+              `${subject.what} at ${where}`,
+              (company) => reading(company, where, subject, count),
+              subject.mostRatio,
+            ),
+          )
       }
       return [...rows, await row('a publish', publishing)]
     } finally {
@@ -116,7 +125,12 @@ function publishing({ cairn, plan }: Company): Measurement {
   }
 }
 
-async function compare(what: string, large: Measurement, small: Measurement, context: Context): Promise<Row> {
+async function compare(
+  what: string,
+  [large, small]: [Measurement, Measurement],
+  mostRatio: number,
+  context: Context,
+): Promise<Row> {
   for (const warmUp of [large, small]) await warmUp()
   const { ours, theirs, ratios } = await pairs(pairCount(context), large, small)
   context.say(`${what}: ${median(ratios).toFixed(2)}`)
@@ -124,7 +138,7 @@ async function compare(what: string, large: Measurement, small: Measurement, con
     what,
     value: median(ratios),
     unit: 'x',
-    must: { be: 'at most', value: MOST_RATIO },
+    must: { be: 'at most', value: mostRatio },
     raw: { 'ms for each request': ours, 'ms with a tenth': theirs, ratio: ratios },
     notes: [`${CLIENTS} clients. The time is that of the whole run, divided by its requests.`],
   }

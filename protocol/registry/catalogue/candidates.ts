@@ -79,6 +79,8 @@ export interface SearchQuestion {
   licence?: string | undefined
 }
 
+export type CandidateSource = Pick<PackageSearch, 'lastWay' | 'eachCandidate' | 'hitOf'>
+
 export class PackageSearch {
   readonly #catalogue: CatalogueParts['catalogue']
   readonly #open: (record: RepositoryRecord) => Searched

@@ -1,6 +1,12 @@
 /** Counts what a search finds: in all, and by format, repository and licence. Only what the principal may see is counted. */
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
-import { MISTYPED, type PackageHit, type PackageSearch, type SearchCandidate } from './candidates.js'
+import {
+  type CandidateSource,
+  MISTYPED,
+  type PackageHit,
+  type PackageSearch,
+  type SearchCandidate,
+} from './candidates.js'
 import { licenceOf } from './entry.js'
 
 /** Candidates whose packages are read to find out whether they count. */
@@ -30,6 +36,13 @@ export class SearchCounts {
     if (licence !== '') increase(this.#counts.licence, licence)
   }
 
+  addAll(other: SearchCounts): void {
+    this.total += other.total
+    this.isExact &&= other.isExact
+    for (const what of ['format', 'repository', 'licence'] as const)
+      for (const [value, count] of other.#counts[what]) increase(this.#counts[what], value, count)
+  }
+
   /** The most frequent values first. */
   by(what: 'format' | 'repository' | 'licence'): { value: string; count: number }[] {
     return [...this.#counts[what]]
@@ -39,27 +52,64 @@ export class SearchCounts {
   }
 }
 
-export async function countPackages(search: PackageSearch): Promise<SearchCounts> {
-  const counts = new SearchCounts()
-  const { isAboutPackages, lastWay } = search
-  for (let way = 0; way <= lastWay && (way < MISTYPED || counts.total === 0); way++) {
-    const doubtful: SearchCandidate[] = []
-    const isWhole = new Map<RepositoryRecord, boolean>()
-    await search.eachCandidate(way, (candidate) => {
-      const { record, view, name, line } = candidate
-      if (!isWhole.has(record)) isWhole.set(record, view.isWhole)
-      if (isAboutPackages && (isWhole.get(record) || view.maySee(name))) counts.add(record, licenceOf(line))
-      else if (doubtful.length < MOST_READ) doubtful.push(candidate)
-      else counts.isExact = false
-    })
-    for (const candidate of doubtful) {
-      const hit = await search.hitOf(candidate, way)
-      if (hit) counts.add(hit.record, hit.entry.licence)
-    }
-  }
-  return counts
+/** What one way of a search has found. */
+interface WayTally {
+  certain: SearchCounts
+  /** Their packages must be read to find out whether they count. */
+  doubtful: SearchCandidate[]
 }
 
-function increase(counts: Map<string, number>, value: string): void {
-  counts.set(value, (counts.get(value) ?? 0) + 1)
+/** A search that counts its candidates while a page is made, so that the catalogue is not read a second time for the counts. */
+export class CountedSearch implements CandidateSource {
+  readonly #search: PackageSearch
+  readonly #tallies = new Map<number, WayTally>()
+
+  constructor(search: PackageSearch) {
+    this.#search = search
+  }
+
+  get lastWay(): number {
+    return this.#search.lastWay
+  }
+
+  hitOf(candidate: SearchCandidate, way: number): Promise<PackageHit | undefined> {
+    return this.#search.hitOf(candidate, way)
+  }
+
+  async eachCandidate(way: number, found: (candidate: SearchCandidate) => void): Promise<void> {
+    await (this.#tallies.has(way) ? this.#search.eachCandidate(way, found) : this.#tally(way, found))
+  }
+
+  async counts(): Promise<SearchCounts> {
+    const counts = new SearchCounts()
+    for (let way = 0; way <= this.lastWay && (way < MISTYPED || counts.total === 0); way++) {
+      const { certain, doubtful } = this.#tallies.get(way) ?? (await this.#tally(way, () => undefined))
+      counts.addAll(certain)
+      for (const candidate of doubtful) {
+        const hit = await this.hitOf(candidate, way)
+        if (hit) counts.add(hit.record, hit.entry.licence)
+      }
+    }
+    return counts
+  }
+
+  async #tally(way: number, found: (candidate: SearchCandidate) => void): Promise<WayTally> {
+    const tally: WayTally = { certain: new SearchCounts(), doubtful: [] }
+    const { isAboutPackages } = this.#search
+    const isWhole = new Map<RepositoryRecord, boolean>()
+    await this.#search.eachCandidate(way, (candidate) => {
+      const { record, view, name, line } = candidate
+      if (!isWhole.has(record)) isWhole.set(record, view.isWhole)
+      if (isAboutPackages && (isWhole.get(record) || view.maySee(name))) tally.certain.add(record, licenceOf(line))
+      else if (tally.doubtful.length < MOST_READ) tally.doubtful.push(candidate)
+      else tally.certain.isExact = false
+      found(candidate)
+    })
+    this.#tallies.set(way, tally)
+    return tally
+  }
+}
+
+function increase(counts: Map<string, number>, value: string, by = 1): void {
+  counts.set(value, (counts.get(value) ?? 0) + by)
 }

@@ -93,7 +93,7 @@ export function rankRespelt(name: string, plain: string): number | undefined {
 }
 
 /** Number of wrong letters that are forgiven in a text. */
-export function mostSlips(plain: string): number {
+export function mostSlips(plain: string): 0 | 1 | 2 {
   return plain.length < 5 ? 0 : plain.length < 9 ? 1 : 2
 }
 
@@ -125,7 +125,8 @@ export function rankMistyped(name: string, plain: string): number | undefined {
     const letter = letters.codePointAt(at) ?? 0
     if (letter > 0xffff) at++
     if (reach < plain.length) distances[++reach] = most + 1
-    let [diagonal, left] = [0, 0]
+    let diagonal = 0
+    let left = 0
     for (let i = 1; i <= reach; i++) {
       const above = distances[i] ?? 0
       left = Math.min(diagonal + (plain.charCodeAt(i - 1) === letter ? 0 : 1), above + 1, left + 1)

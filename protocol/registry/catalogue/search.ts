@@ -5,11 +5,11 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { Best } from './best.js'
 import {
+  type CandidateSource,
   type CatalogueParts,
   eachSearched,
   MISTYPED,
   type PackageHit,
-  type PackageSearch,
   type SearchCandidate,
   searchedOpener,
 } from './candidates.js'
@@ -38,7 +38,7 @@ const RANKS = 1000
 
 /** Names in another spelling follow what matches. Slips are forgiven if nothing else is found. Throws `invalid` for a foreign cursor. */
 export async function searchPackages(
-  search: PackageSearch,
+  search: CandidateSource,
   { after, limit, sort }: SearchPage & { sort?: 'best' | 'newest' },
 ): Promise<{ found: PackageHit[]; next: string | null }> {
   const start = after === undefined ? undefined : placeOf(after, placeShape)
@@ -60,7 +60,7 @@ export async function searchPackages(
 
 async function searchBy(
   way: number,
-  search: PackageSearch,
+  search: CandidateSource,
   { start, limit, isNewestFirst }: { start: Place | undefined; limit: number; isNewestFirst: boolean },
 ): Promise<{ found: PackageHit[]; next: string | null }> {
   const find = async (last: PlacedCandidate | undefined, most: number) => {

@@ -44,43 +44,26 @@ export class TrigramIndex {
 
   /** The lines that may contain all of the texts. Texts with fewer than three letters exclude nothing. */
   containing(texts: readonly string[]): IndexedLine[] {
-    return this.#matching([...new Set(texts.flatMap(bitsOf))], 0)
+    const rows = rowsOf([...new Set(texts.flatMap(bitsOf))])
+    return this.#linesBy((chunk, word) => withAll(chunk, word, rows))
   }
 
   /** The lines that may contain the text after so many letters were replaced, added or left out. */
-  resembling(text: string, slips: number): IndexedLine[] {
-    return this.#matching(bitsOf(text), slips)
+  resembling(text: string, slips: 0 | 1 | 2): IndexedLine[] {
+    if (slips === 0) return this.containing([text])
+    const rows = rowsOf(bitsOf(text))
+    return this.#linesBy((chunk, word) => withMost(chunk, word, rows, slips))
   }
 
-  /**
-   * A slip spoils at most three trigrams in a row. `reached` has the lines that get as far as each trigram, with each number of slips: they
-   * have the trigram before it, or they got to the third one before it with a slip less.
-   */
-  #matching(bits: readonly number[], slips: number): IndexedLine[] {
+  /** `select` returns a bit for each of the 32 lines of a word. */
+  #linesBy(select: (chunk: Int32Array, word: number) => number): IndexedLine[] {
     const found: IndexedLine[] = []
-    const steps = bits.length + 1
-    const reached = new Int32Array(steps)
-    const withFewer = new Int32Array(steps)
     for (const [number, chunk] of this.#chunks.entries())
-      for (let word = 0; word < WORDS; word++) {
-        let lines = -1
-        for (let slip = 0; slip <= slips; slip++) {
-          const now = slip % 2 === 0 ? reached : withFewer
-          const before = slip % 2 === 0 ? withFewer : reached
-          lines = -1
-          now[0] = -1
-          for (let at = 1; at < steps; at++) {
-            if (lines !== 0) lines &= chunk[(bits[at - 1] ?? 0) * WORDS + word] ?? 0
-            else if (slips === 0) break
-            if (slip > 0) lines |= before[Math.max(0, at - TRIGRAM)] ?? 0
-            now[at] = lines
-          }
-        }
-        for (; lines !== 0; lines &= lines - 1) {
+      for (let word = 0; word < WORDS; word++)
+        for (let lines = select(chunk, word); lines !== 0; lines &= lines - 1) {
           const line = this.#lines[number * CHUNK_LINES + word * 32 + 31 - Math.clz32(lines & -lines)]
           if (line) found.push(line)
         }
-      }
     return found
   }
 
@@ -104,6 +87,42 @@ export class TrigramIndex {
     this.#chunks[number] ??= new Int32Array(SIGNATURE_BITS * WORDS)
     return { chunk: this.#chunks[number], word: (slot % CHUNK_LINES) >> 5, mask: 1 << (slot & 31) }
   }
+}
+
+/** Where the words of each bit begin in a chunk. */
+function rowsOf(bits: readonly number[]): Int32Array {
+  return Int32Array.from(bits, (bit) => bit * WORDS)
+}
+
+function withAll(chunk: Int32Array, word: number, rows: Int32Array): number {
+  let lines = -1
+  for (let at = 0; at < rows.length && lines !== 0; at++) lines &= chunk[(rows[at] ?? 0) + word] ?? 0
+  return lines
+}
+
+/**
+ * A slip spoils at most three trigrams in a row. So a line gets past a trigram if it has it, or if it got past the third one before with a
+ * slip less. `none`, `one` and `two` are the lines that have come this far with so many slips; the numbered ones are their earlier values.
+ */
+function withMost(chunk: Int32Array, word: number, rows: Int32Array, slips: 1 | 2): number {
+  let none = -1
+  let none1 = -1
+  let none2 = -1
+  let one = -1
+  let one1 = -1
+  let one2 = -1
+  let two = -1
+  for (let at = 0; at < rows.length && two !== 0; at++) {
+    const having = chunk[(rows[at] ?? 0) + word] ?? 0
+    two = (two & having) | one2
+    one2 = one1
+    one1 = one
+    one = (one & having) | none2
+    none2 = none1
+    none1 = none
+    none &= having
+  }
+  return slips === 1 ? one : two
 }
 
 /** The bit of each trigram, in order. */

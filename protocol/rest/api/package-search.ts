@@ -8,7 +8,7 @@ import { ownFormatName } from '../../format/own-name.js'
 import { refuseStale } from '../../registry/access/refusal.js'
 import { looksLikeAdvisoryId } from '../../registry/advisories/advisory-id.js'
 import { type PackageHit, PackageSearch } from '../../registry/catalogue/candidates.js'
-import { countPackages, SearchCounts } from '../../registry/catalogue/counts.js'
+import { CountedSearch, SearchCounts } from '../../registry/catalogue/counts.js'
 import { unknownEntry } from '../../registry/catalogue/entry.js'
 import { parseQuery } from '../../registry/catalogue/query.js'
 import { searchDependents, searchPackages } from '../../registry/catalogue/search.js'
@@ -49,20 +49,21 @@ export function packageSearchEndpoints(reads: ReadOptions) {
         const { records } = repositories
         const find = async (isComplete: boolean) => {
           const search = new PackageSearch(reads, principal, { repositories, query: parsed, licence: query.licence })
+          const counted = new CountedSearch(search)
           const page =
             parsed.checksum === undefined
-              ? await searchPackages(search, query)
+              ? await searchPackages(query.counts === 'true' ? counted : search, query)
               : await byChecksum(reads, principal, parsed.checksum, query)
-          return { ...page, search, isComplete }
+          return { ...page, counted, isComplete }
         }
         const wasCurrent = reads.catalogue.isCurrent(records)
         const first = await find(reads.catalogue.isComplete)
         // Somebody always publishes in a large registry, so only a search that would say "nothing" waits for the newest changes.
-        const { found, next, search, isComplete } =
+        const { found, next, counted, isComplete } =
           wasCurrent || first.found.length > 0 ? first : await find(await reads.catalogue.catchUp(records))
         const count = async () => {
           const isAll = next === null && query.after === undefined && found.length < query.limit
-          if (!isAll && parsed.checksum === undefined) return countPackages(search)
+          if (!isAll && parsed.checksum === undefined) return counted.counts()
           return Object.assign(SearchCounts.of(found), { isExact: isAll })
         }
         const isAsked = parsed.version !== undefined || parsed.checksum !== undefined || parsed.file !== undefined
