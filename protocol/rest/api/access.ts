@@ -22,7 +22,7 @@ import {
 import { RegistryError } from '../../runtime/errors.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
 import { type sourceShape, whatList, type whatShape, whoList, type whoShape } from '../shapes/access.js'
-import { pageFrom, pageQuery } from '../shapes/page.js'
+import { describedPage, pageQuery } from '../shapes/page.js'
 import { actions } from '../shapes/records.js'
 import { endpoint } from './endpoint.js'
 
@@ -38,11 +38,13 @@ export function accessEndpoints(metadata: Metadata, gate: Gate) {
       access: { repository: 'audit' },
       query: pageQuery.extend({ action: actions.default('read'), path }),
       reply: whoList,
-      handle: async ({ repository, query }) => {
-        const may = whoMay(metadata, gate, repository, query.action, query.path)
-        const { items, next } = pageFrom(may, ({ username }) => username, query)
-        return { items, next }
-      },
+      handle: async ({ repository, query }) =>
+        describedPage(
+          everybody(metadata, gate),
+          ({ name }) => name,
+          query,
+          (principal) => whoMay(gate, principal, repository, query.action, query.path),
+        ),
     }),
     endpoint({
       name: 'access.what',
@@ -54,14 +56,15 @@ export function accessEndpoints(metadata: Metadata, gate: Gate) {
       reply: whatList,
       handle: async ({ params, principal, query }) => {
         const asked = asking(metadata, gate, principal, params.username)
-        const all = metadata
-          .repositories()
-          .filter((record) => (query.repository ?? record.key) === record.key && gate.sees(principal, record))
-        const said = asked.user?.disabled ? [] : all.map((record) => whatIn(gate, asked, record, query.path))
-        const { items, next } = pageFrom(
-          said.filter(({ sources }) => sources.length > 0),
-          ({ repository }) => repository,
+        const all = metadata.repositories().filter(({ key }) => (query.repository ?? key) === key)
+        const { items, next } = describedPage(
+          asked.user?.disabled ? [] : all,
+          ({ key }) => key,
           query,
+          (record) =>
+            saidOf(gate, asked, record).length > 0 && gate.sees(principal, record)
+              ? whatIn(gate, asked, record, query.path)
+              : undefined,
         )
         return { items, next, is_admin: asked.user?.admin ?? false, is_disabled: asked.user?.disabled ?? false }
       },
@@ -69,26 +72,27 @@ export function accessEndpoints(metadata: Metadata, gate: Gate) {
   ]
 }
 
-/** Users who are allowed, if only on some paths, by name; anonymous is included if everybody is allowed. */
+/** All users who can log in, and anonymous, by name. */
+function everybody(metadata: Metadata, gate: Gate): Principal[] {
+  const users = metadata.accessAll('user').filter(({ disabled }) => !disabled)
+  const principals = [gate.anonymous, ...users.map((user) => ({ name: user.name, user, token: undefined }))]
+  return principals.sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** undefined: the principal is not allowed on any path. */
 function whoMay(
-  metadata: Metadata,
   gate: Gate,
+  principal: Principal,
   repository: RepositoryRecord,
   action: Action,
   asked: string | undefined,
-): z.input<typeof whoShape>[] {
-  const users = metadata.accessAll('user').filter(({ disabled }) => !disabled)
-  const principals = [gate.anonymous, ...users.map((user) => ({ name: user.name, user, token: undefined }))]
-  return principals
-    .flatMap((principal) => {
-      const rule = ruleFor(principal, action, repository, gate.context)
-      const allowed = isAllowed(rule, asked)
-      if (allowed === false) return []
-      const reason = allowed ? applyRule(rule, asked).reason : 'Allowed on some paths only.'
-      const sources = saidOf(gate, principal, repository).filter((source) => coversAction(source, action))
-      return [{ username: principal.name, partly: !allowed, reason, sources: sources.map(sourceJson) }]
-    })
-    .sort((a, b) => (a.username < b.username ? -1 : 1))
+): z.input<typeof whoShape> | undefined {
+  const rule = ruleFor(principal, action, repository, gate.context)
+  const allowed = isAllowed(rule, asked)
+  if (allowed === false) return undefined
+  const reason = allowed ? applyRule(rule, asked).reason : 'Allowed on some paths only.'
+  const sources = saidOf(gate, principal, repository).filter((source) => coversAction(source, action))
+  return { username: principal.name, partly: !allowed, reason, sources: sources.map(sourceJson) }
 }
 
 function whatIn(

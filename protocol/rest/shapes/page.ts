@@ -52,6 +52,25 @@ export function pageFrom<T>(
   return firstPage(rest, query.limit, key)
 }
 
+/** Like `pageFrom`, for entries that take work to describe. `describe` returns undefined to leave one out, and is not called beyond the page. */
+export function describedPage<T, Described>(
+  all: readonly T[],
+  key: (entry: T) => string,
+  { limit: most, after: cursor }: { limit: number; after?: string | undefined },
+  describe: (entry: T) => Described | undefined,
+): { items: Described[]; next: string | null } {
+  const items: Described[] = []
+  let last = ''
+  for (const entry of all) {
+    const described = cursor === undefined || key(entry) > cursor ? describe(entry) : undefined
+    if (described === undefined) continue
+    if (items.length === most) return { items, next: last }
+    items.push(described)
+    last = key(entry)
+  }
+  return { items, next: null }
+}
+
 /** `after` of a list whose entries are numbered, the newest first. */
 export const afterNumber = after.refine(
   (text) => text === undefined || /^\d{1,15}$/.test(text),

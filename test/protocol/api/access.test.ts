@@ -1,7 +1,7 @@
 /** Rights on parts of a repository: who has them, and what a grant for one file, folder or package covers. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { grant, MemoryFleet } from '../../support/memory-fleet.js'
+import { access, grant, MemoryFleet, user } from '../../support/memory-fleet.js'
 import { type GetJson, restOver } from '../../support/memory-rest.js'
 import { publishDocument } from '../../support/npm-package.js'
 
@@ -83,5 +83,35 @@ describe('the access report', () => {
     assert.deepEqual([await report(), await report('&path=left/')], [['bob in part'], []])
     await allow({ path: 'left/x/' }, deny)
     assert.deepEqual(await report(), [])
+  })
+})
+
+describe('lists of access', () => {
+  const pagesOf = async (path: string, field: string) => {
+    const pages: string[][] = []
+    for (let after: string | null = ''; after !== null;) {
+      const { items, next } = await get(`${path}?limit=2${after && `&after=${after}`}`, { as: 'ann' })
+      pages.push(items.map((one: Record<string, string>) => one[field]))
+      after = next
+    }
+    return pages
+  }
+
+  it('pages about who may read leave out the others, and the last full page has no cursor', async () => {
+    const names = ['cat', 'dan', 'eve', 'fay', 'gus']
+    await allow()
+    await fleet.configure([
+      ...names.map((name) => access(user(name))),
+      ...['cat', 'eve', 'fay'].map((name) => grant(name, 'parts')),
+    ])
+    assert.deepEqual(await pagesOf('/repositories/parts/access', 'username'), [
+      ['ann', 'cat'],
+      ['eve', 'fay'],
+    ])
+  })
+
+  it('pages about what a user may do name each repository once', async () => {
+    for (const key of ['one', 'two']) await fleet.repository(key, 'npm', { public: false })
+    assert.deepEqual(await pagesOf('/users/ann/access', 'repository'), [['one', 'parts'], ['two']])
   })
 })
