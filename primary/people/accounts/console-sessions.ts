@@ -3,10 +3,12 @@
  * creates a new value, so that a cookie planted by someone else is never used. A session ends when it is idle or old, and
  * together with the user's other sessions.
  */
+
 import { createHash, randomBytes } from 'node:crypto'
 import type pg from 'pg'
 import type { Visitor } from '../../../admin/console-accounts.js'
 import type { UserRecord } from '../../../protocol/contract/records/people.js'
+import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { cookieOf } from '../../../protocol/http/cookie.js'
 import { isLocalOrigin, safeRedirectPath } from '../../../protocol/http/origin.js'
 import { empty, type Reply } from '../../../protocol/http/reply.js'
@@ -73,6 +75,8 @@ const FRESH_MS = 10 * 60_000
 
 export class ConsoleSessions {
   readonly #options: ConsoleSessionsOptions
+  /** The gate remembers its rules for each principal. With a new one, every page would make a rule for every repository. */
+  readonly #principals = new WeakMap<UserRecord, Principal>()
 
   constructor(options: ConsoleSessionsOptions) {
     this.#options = options
@@ -121,7 +125,9 @@ export class ConsoleSessions {
         row.id,
         new Date(now).toISOString(),
       ])
-    return { principal: { name: user.name, user, token: undefined }, session: { id: row.id, csrf: csrfOf(value) } }
+    const principal = this.#principals.get(user) ?? { name: user.name, user, token: undefined }
+    this.#principals.set(user, principal)
+    return { principal, session: { id: row.id, csrf: csrfOf(value) } }
   }
 
   /**
