@@ -74,12 +74,17 @@ export class StoredCounts {
 
   /** The sums of each step of a period; undefined where no node has reported. `nodes`: only these. */
   async steps(span: PeriodSpan, nodes: readonly string[] | undefined): Promise<(NodeCounts | undefined)[]> {
-    const { rows } = await this.#pool.query<NodeCounts & { start: Date }>(
-      `select start, ${SUMS} from node_counts where hours = $1 and start >= $2 and ($3::text[] is null or node = any($3)) group by start`,
-      [span.rowHours.steps, new Date(span.sinceMs), nodes ?? null],
+    // Each step is summed by itself. To group the rows, Postgres would sort them all on disk.
+    const startOf = (step: string) => `$2::timestamptz + ${step} * $3::float8 * interval '1 millisecond'`
+    const { rows } = await this.#pool.query<NodeCounts & { step: number }>(
+      `select step, sums.* from generate_series(0, $4::int - 1) as step cross join lateral (
+         select ${SUMS} from node_counts
+         where hours = $1 and start >= ${startOf('step')} and start < ${startOf('(step + 1)')} ${nodes ? 'and node = any($5)' : ''}
+         having count(*) > 0) as sums`,
+      [span.rowHours.steps, new Date(span.sinceMs), span.stepMs, span.steps, ...(nodes ? [nodes] : [])],
     )
-    const byStep = Map.groupBy(rows, ({ start }) => Math.floor((start.getTime() - span.sinceMs) / span.stepMs))
-    return Array.from({ length: span.steps }, (_, step) => sumOf(byStep.get(step) ?? []))
+    const byStep = new Map(rows.map(({ step, ...counts }) => [step, counts]))
+    return Array.from({ length: span.steps }, (_, step) => byStep.get(step))
   }
 
   async byNode(span: PeriodSpan): Promise<(NodeCounts & { node: string })[]> {
