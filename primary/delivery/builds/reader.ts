@@ -13,6 +13,7 @@ import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { hasScopes, scopesOf } from '../../../protocol/registry/access/ownership.js'
 import type { buildShape } from '../../../protocol/rest/shapes/builds.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { isAmong } from '../../database/postgres/among.js'
 import { type BuildFile, FILE_COLUMNS } from './build-file.js'
 import type { BuildStep } from './build-table.js'
 import { isPromotedTo, laterRepositories } from './origin.js'
@@ -160,7 +161,7 @@ export class BuildReader {
     const wantedInputs = inputs && `${parameter(inputs)}::bigint[]`
     // Query plans do not depend on parameter values here, so an unused filter must be left out of the query.
     const conditions = [
-      `(${IS_OWN} or exists (select from build_output where build = build.id and scope = any(${parameter(scopes)}) offset 0))`,
+      `(${IS_OWN} or exists (select from build_output where build = build.id and ${isAmong('scope', parameter(scopes))} offset 0))`,
       ids && `id = any(${parameter(ids)})`,
       wantedInputs && `id = any(array(select id from build where inputs && ${wantedInputs}))`,
       name && `strpos(lower(facts ->> 'name'), lower(${parameter(name)})) > 0`,

@@ -3,11 +3,13 @@
  * the counts of downloads, these are statistics, and a crash may lose the last few. A version that a client never asks for, because the
  * index leaves it out, is not counted.
  */
+
 import type pg from 'pg'
 import { DAY_MS } from '../../../protocol/registry/rules/minimum-age.js'
 import { type RefusalCount, RefusalTally } from '../../../protocol/registry/rules/refusal-tally.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { DeletionClock } from '../../database/log/clock.js'
+import { isAmong } from '../../database/postgres/among.js'
 
 export interface StoppedVersion extends Omit<RefusalCount, 'scope'> {
   /** The key of the repository that clients asked. */
@@ -52,7 +54,7 @@ export class Refusals {
     await this.flush()
     const { rows } = await this.#pool.query<RefusalCount & { last_at: Date }>(
       `select scope, rule, package, version, count::float, last_at from refusal
-       where ($1::text[] is null or rule = any($1)) and ($4::text[] is null or scope = any($4)) and last_at > $2
+       where ($1::text[] is null or rule = any($1)) and ($4::text[] is null or ${isAmong('scope', '$4')}) and last_at > $2
        order by last_at desc, package, version limit $3`,
       [rules, this.#oldest, limit, scopes],
     )

@@ -2,6 +2,7 @@
  * Counts the stored versions of each repository, and those that lack a date or a licence. The counts follow from the records, so downloads
  * do no work for them, and they cover what nodes have served. They are made when somebody asks, and only for the packages that have changed.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type pg from 'pg'
 import { type FileRecord, isIndexSet, type VersionKey } from '../../../protocol/contract/records/packages.js'
@@ -12,6 +13,7 @@ import { ignoreRefusal } from '../../../protocol/registry/catalogue/view.js'
 import { normalLicence } from '../../../protocol/runtime/licences/normal.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { isAmong } from '../../database/postgres/among.js'
 import { LONG_QUERY } from '../../database/postgres/pool.js'
 
 export interface VersionTallyParts {
@@ -55,15 +57,19 @@ const BRIEF_WAIT_MS = 2000
 const [ENTRIES_AT_ONCE, PACKAGES_AT_ONCE] = [20_000, 50]
 export const NO_VERSIONS: TalliedVersions = { versions: 0, undated: 0, unlicensed: 0 }
 
+/** A position is written only when it is this far behind, since there may be thousands. Changes that are found again are not counted again. */
+const LEAST_ADVANCE = 1000
+
 /** A file of an upstream is recorded without a change to the row of its package, so both kinds of rows are searched. */
-const CHANGED = `
-  select distinct scope, name from (
-    select scope, (value::json ->> 'package') collate "C" as name, since from record
-    where kind = 'file' and until is null and scope = any($1) and since > $2 and since <= $3
+const uncountedWhere = (condition: string) => `
+  with changed as (
+    select scope, (value::json ->> 'package') collate "C" as name, since from record where kind = 'file' and until is null and ${condition}
     union all
-    select scope, name, since from record where kind = 'package' and until is null and scope = any($1) and since > $2 and since <= $3
-  ) as r
-  where not exists (select from package_tally as t where t.scope = r.scope and t.package = r.name and t.number >= r.since)`
+    select scope, name, since from record where kind = 'package' and until is null and ${condition})
+  select scope, name from (select scope, name, max(since) as since from changed group by scope, name) as r
+  where not exists (select from package_tally as t where t.scope = r.scope and t.package = r.name and t.number >= r.since offset 0)`
+const UNCOUNTED_IN_SCOPE = uncountedWhere('scope = $1')
+const UNCOUNTED_IN_ENTRIES = uncountedWhere(`${isAmong('scope', '$1')} and since > $2 and since <= $3`)
 
 export class VersionTally {
   readonly #parts: VersionTallyParts
@@ -113,39 +119,61 @@ export class VersionTally {
   }
 
   async #countChanged(requests: readonly TallyRequest[]): Promise<void> {
-    const { pool, metadata, ending } = this.#parts
+    const { pool, metadata } = this.#parts
     const { epoch, number: head } = metadata.head
     const byScope = new Map(requests.map((one) => [one.record.scope, one]))
-    const scopes = [...byScope.keys()]
-    const bases = [...byScope.values()].map(({ withLicences }) => `${epoch} ${withLicences}`)
-    for (let from = await this.#leastPosition(scopes, bases); from < head; from += ENTRIES_AT_ONCE) {
+    const bases = new Map([...byScope].map(([scope, { withLicences }]) => [scope, `${epoch} ${withLicences}`]))
+    const positions = await this.#positions(bases)
+    // A new repository is read by itself. To find its rows by their entries would mean going through the whole log.
+    for (const scope of byScope.keys()) {
+      if (positions.has(scope)) continue
+      await this.#countFound(UNCOUNTED_IN_SCOPE, [scope], byScope)
+      await pool.query('update package_tally_position set number = $2 where scope = $1', [scope, head])
+    }
+    const scopes = [...positions.keys()]
+    const least = positions.values().reduce((one, other) => Math.min(one, other), head)
+    for (let from = least; from < head; from += ENTRIES_AT_ONCE) {
       const to = Math.min(head, from + ENTRIES_AT_ONCE)
-      const { rows } = await pool.query<ChangedPackage>({ text: CHANGED, values: [scopes, from, to], ...LONG_QUERY })
-      for (let at = 0; at < rows.length; at += PACKAGES_AT_ONCE) {
-        ending.throwIfAborted()
-        await this.#count(rows.slice(at, at + PACKAGES_AT_ONCE), byScope)
-      }
+      await this.#countFound(UNCOUNTED_IN_ENTRIES, [scopes, from, to], byScope)
+      if (to - least < LEAST_ADVANCE) continue
       await pool.query('update package_tally_position set number = $2 where scope = any($1) and number < $2', [
         scopes,
         to,
       ])
-      ending.throwIfAborted()
     }
   }
 
-  /** Starts the repositories anew whose counts have another basis. Returns the position of the one that is furthest behind. */
-  async #leastPosition(scopes: readonly string[], bases: readonly string[]): Promise<number> {
+  /** The positions of the repositories that were counted before. Starts the others anew, and those whose counts have another basis. */
+  async #positions(bases: ReadonlyMap<string, string>): Promise<Map<string, number>> {
     const { pool } = this.#parts
-    await pool.query({
-      text: `with started as (
-               insert into package_tally_position as p select s, b, 0 from unnest($1::text[], $2::text[]) as t(s, b)
-               on conflict (scope) do update set basis = excluded.basis, number = 0 where p.basis <> excluded.basis returning scope)
-             delete from package_tally where scope in (select scope from started)`,
-      values: [scopes, bases],
-      ...LONG_QUERY,
-    })
-    const sql = 'select min(number)::float8 as number from package_tally_position where scope = any($1)'
-    return (await pool.query<{ number: number | null }>(sql, [scopes])).rows[0]?.number ?? Number.POSITIVE_INFINITY
+    const { rows } = await pool.query<{ scope: string; basis: string; number: number }>(
+      'select scope, basis, number::float8 from package_tally_position where scope = any($1) and number > 0',
+      [[...bases.keys()]],
+    )
+    const kept = rows.filter(({ scope, basis }) => basis === bases.get(scope))
+    const positions = new Map(kept.map(({ scope, number }) => [scope, number]))
+    const fresh = [...bases].filter(([scope]) => !positions.has(scope))
+    if (fresh.length > 0)
+      await pool.query({
+        text: `with started as (
+                 insert into package_tally_position as p select s, b, 0 from unnest($1::text[], $2::text[]) as t(s, b)
+                 on conflict (scope) do update set basis = excluded.basis, number = 0 where p.basis <> excluded.basis returning scope)
+               delete from package_tally where scope in (select scope from started)`,
+        values: [fresh.map(([scope]) => scope), fresh.map(([, basis]) => basis)],
+        ...LONG_QUERY,
+      })
+    return positions
+  }
+
+  /** Counts the packages that a query finds. */
+  async #countFound(text: string, values: unknown[], requests: ReadonlyMap<string, TallyRequest>): Promise<void> {
+    const { pool, ending } = this.#parts
+    ending.throwIfAborted()
+    const { rows } = await pool.query<ChangedPackage>({ text, values, ...LONG_QUERY })
+    for (let at = 0; at < rows.length; at += PACKAGES_AT_ONCE) {
+      ending.throwIfAborted()
+      await this.#count(rows.slice(at, at + PACKAGES_AT_ONCE), requests)
+    }
   }
 
   async #count(packages: readonly ChangedPackage[], requests: ReadonlyMap<string, TallyRequest>): Promise<void> {

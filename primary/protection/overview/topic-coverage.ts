@@ -33,6 +33,7 @@ interface TopicCoverage {
 }
 
 export const SOURCES_PAGE = '/admin/advisories'
+const ANY_RELEASE = ['*']
 
 /** `stores`: the repositories that hold packages themselves, which virtual ones do not. */
 export function coverageIn(
@@ -60,8 +61,12 @@ export function coverageIn(
       if (keys.length > 0) found.formatsWithoutDatabase.push(format.name)
       continue
     }
+    // Nearly all repositories of a format ask about the same releases.
+    const answers = new Map<readonly string[] | undefined, ReturnType<typeof coverageOf>>()
     for (const key of isOnlyInImages ? [undefined] : keys) {
-      const answer = coverageOf(sources, format, { least, releases: releasesIn(parts, key) })
+      const releases = releasesIn(parts, key)
+      const answer = answers.get(releases) ?? coverageOf(sources, format, { least, releases })
+      answers.set(releases, answer)
       if (!answer.gap) {
         found.isAnyCovered = true
         if (key !== undefined) found.covered.push(key)
@@ -84,7 +89,7 @@ function hasDatabase({ advisories }: Format, topic: TopicCoverage['topic']): boo
  */
 function releasesIn({ metadata }: TopicCoverageParts, key: string | undefined): readonly string[] | undefined {
   const { releases } = metadata.access('advisoryPolicy', 'policy') ?? DEFAULT_POLICY
-  return key !== undefined && Object.hasOwn(releases, key) ? releases[key] : ['*']
+  return key !== undefined && Object.hasOwn(releases, key) ? releases[key] : ANY_RELEASE
 }
 
 /** The sentences with which the overview explains what is not covered. */

@@ -43,6 +43,8 @@ export class SeverityCensus {
   /** The `#basis` of the last count. */
   #counted: string | undefined
   #restsUntilMs = 0
+  /** The duration of the last count. */
+  #takenMs = 0
   /** Reading the contents of a version changes nothing in the log, so it is noted here. */
   #versionsRead = 0
 
@@ -69,7 +71,9 @@ export class SeverityCensus {
   /** Like `renew`, for a request that cannot wait long. Returns whether the saved count is up to date. */
   async renewBriefly(): Promise<boolean> {
     const asked = this.#basis
-    await Promise.race([this.renew(), delay(BRIEF_WAIT_MS, undefined, { ref: false })])
+    const renewed = this.renew()
+    // In a large registry, the wait would end before the count does.
+    if (this.#takenMs < BRIEF_WAIT_MS) await Promise.race([renewed, delay(BRIEF_WAIT_MS, undefined, { ref: false })])
     return this.#counted === asked || this.#counted === this.#basis
   }
 
@@ -102,7 +106,8 @@ export class SeverityCensus {
       this.#counted = basis
     } finally {
       const endedMs = performance.now()
-      this.#restsUntilMs = endedMs + REST * (endedMs - beganMs - QUICK_MS)
+      this.#takenMs = endedMs - beganMs
+      this.#restsUntilMs = endedMs + REST * (this.#takenMs - QUICK_MS)
     }
   }
 
