@@ -2,8 +2,10 @@
  * Whether a request takes longer because the registry is larger. The company runs beside one with a tenth of its size, and both get the
  * same kinds of requests in turn. No package or file is asked for twice, so no cache of replies hides what the records cost.
  *
- * Searches miss the aim. A search for packages finds parts of names and forgives slips, so it reads the catalogue's line about every
- * package, up to three times. Both kinds of search also ask the gate about each repository, and there are ten times as many.
+ * A search for packages reads only the lines that an index in memory names. Its time still grows, for two reasons. Six searches in ten are
+ * for a package that the user may not see, and so look for names with slips; the company's names differ only in their numbers, so ten times
+ * as many of them are compared. The replies are also twice as long. The first search of a user after a change of the configuration asks the
+ * gate about every repository; the warm-up takes that one. A search for files does so each time, and looks at each repository in Postgres.
  */
 import { dirname, join } from 'node:path'
 import type { Context, Row } from '../bench.js'

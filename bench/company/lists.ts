@@ -9,6 +9,10 @@
  * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
  * - A node that is cut off reads all its files for a search.
  * - The preview of a retention rule judges one package after another until its page is full, for up to five seconds.
+ * - A search for a word that nearly all packages have, or for none, compares every line of the catalogue.
+ * - `/api/v1/configuration` is the whole configuration in one document: 3.7 MB with the million's users, grants and repositories.
+ * - The overview of protection and `who-uses` go through all repositories several times, and send their list to Postgres. The overview also
+ *   waits for up to two seconds while stored versions are counted, as after many changes.
  *
  * The report about copies (`/api/v1/mesh`) looks at a sample of some thousand blobs, and takes about as long as the aim allows at any size.
  */
