@@ -44,6 +44,19 @@ describe('a large table of dependencies', () => {
     return batches
   }
 
+  it('a requirement is met by a version among many, wherever it stands in their order', async (t) => {
+    t.after(() => database.pool.query(`delete from ingredient where key = 'npm lib'`))
+    const rowsOf = (kind: DependencyRelation, versions: string[]) =>
+      versions.map((wanted) => ({ ...row(kind, 'npm lib'), wanted }))
+    const stored = Array.from({ length: 9 }, (_, i) => `${i + 1}.0.0`)
+    await addDependencies(database.pool, [...rowsOf('is', stored), ...rowsOf('needs', ['^1', '^5', '^9', '^10'])])
+    const npm = formats.filter(({ name }) => name === 'npm')
+    assert.deepEqual(
+      (await missingDependencies(database.pool, npm, visibility, new Set())).map(({ reason }) => reason),
+      ['app@1.0.0 in main needs lib ^10, which is not stored here, so the chain ends there'],
+    )
+  })
+
   it('says after a few queries that there are too many to check, and never that all are stored', async () => {
     let queries = 0
     const query = (text: string, values: unknown[]) => {

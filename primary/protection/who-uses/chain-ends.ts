@@ -11,7 +11,13 @@ import { labelOf } from '../../../protocol/format/reason.js'
 import { admits, isInstalled } from '../../../protocol/registry/rules/requirement.js'
 import { pace } from '../../../protocol/runtime/reading/pace.js'
 import { UNLESS_SEEN } from './declared.js'
-import { type DependencyRow, type Occurrence, occurrencesOf, requirementsAfter } from './dependency-table.js'
+import {
+  type DependencyRow,
+  type Occurrence,
+  occurrencesOf,
+  requirementsAfter,
+  someStored,
+} from './dependency-table.js'
 import { accessIn, readVisibleRows, type UseVisibility } from './visibility.js'
 
 type Queries = Pick<pg.Pool, 'query'>
@@ -22,6 +28,8 @@ const PAGE = 500
 const MOST_STEPS = 10_000
 /** Stored versions of one package that a requirement is tried with. */
 const MOST_TRIED = 1000
+/** Most requirements are met by one of a few versions, and then the others need not be read. */
+const TRIED_FIRST = 2
 
 /** The stored versions whose own dependencies are not known. */
 export async function unknownDependencies(
@@ -97,16 +105,27 @@ async function missingIn(
 /** The requirements that no stored version satisfies which the caller may see. */
 async function unmetAmong(
   pool: Queries,
-  { grammar }: Format,
+  format: Format,
   visibility: UseVisibility,
   needs: readonly Occurrence[],
 ): Promise<Occurrence[]> {
   const access = accessIn(visibility)
-  const stored = await occurrencesOf(pool, [...new Set(needs.map(({ key }) => key))], 'is')
+  const keysOf = (some: readonly Occurrence[]) => [...new Set(some.map(({ key }) => key))]
+  const seenWhole = (some: readonly Occurrence[]) => some.filter(({ scope }) => access(scope))
+  const open = await unmetBy(seenWhole(await someStored(pool, keysOf(needs), TRIED_FIRST)), needs, format)
+  const stored = await occurrencesOf(pool, keysOf(open), 'is')
   const inParts = stored.filter(({ scope }) => !access(scope))
   const { found } = await readVisibleRows(pool, visibility, inParts, MOST_STEPS, (row) => row)
+  return unmetBy([...seenWhole(stored), ...found], open, format)
+}
+
+async function unmetBy(
+  stored: readonly Pick<Occurrence, 'key' | 'wanted'>[],
+  needs: readonly Occurrence[],
+  { grammar }: Format,
+): Promise<Occurrence[]> {
   const versions = new Map<string, string[]>()
-  for (const { key, wanted } of [...stored.filter(({ scope }) => access(scope)), ...found]) {
+  for (const { key, wanted } of stored) {
     const others = versions.get(key) ?? []
     if (others.length < MOST_TRIED) others.push(wanted)
     versions.set(key, others)

@@ -185,6 +185,18 @@ export async function occurrencesOf(
   return rows
 }
 
+/** A few stored versions of each key: `count` from either end of the index. */
+export async function someStored(db: Queries, keys: readonly string[], count: number): Promise<Occurrence[]> {
+  if (keys.length === 0) return []
+  const end = (order: string) =>
+    `(select ${PLACE} from ingredient where key = k and kind = 'is' order by wanted ${order}, scope ${order} limit $2)`
+  const { rows } = await db.query<Occurrence>(
+    `select stored.* from unnest($1::text[]) as k cross join lateral (${end('asc')} union all ${end('desc')}) as stored`,
+    [keys, count],
+  )
+  return rows
+}
+
 /**
  * Goes through the requirements for the keys that begin with `prefix`, in the order of the index. A key also yields its first occurrence of
  * another kind, so that each step counts towards the limit. `skipped`: the number of steps before the first that is returned.
