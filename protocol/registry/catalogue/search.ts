@@ -5,13 +5,13 @@ import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { Best } from './best.js'
 import {
+  type CandidateSource,
   type CatalogueParts,
   eachSearched,
   MISTYPED,
   type PackageHit,
-  type PackageSearch,
   type SearchCandidate,
-  searchedIn,
+  searchedOpener,
 } from './candidates.js'
 import { describePackage, modifiedMs, readNeeds } from './entry.js'
 import { mayRefuse } from './refused.js'
@@ -38,7 +38,7 @@ const RANKS = 1000
 
 /** Names in another spelling follow what matches. Slips are forgiven if nothing else is found. Throws `invalid` for a foreign cursor. */
 export async function searchPackages(
-  search: PackageSearch,
+  search: CandidateSource,
   { after, limit, sort }: SearchPage & { sort?: 'best' | 'newest' },
 ): Promise<{ found: PackageHit[]; next: string | null }> {
   const start = after === undefined ? undefined : placeOf(after, placeShape)
@@ -60,7 +60,7 @@ export async function searchPackages(
 
 async function searchBy(
   way: number,
-  search: PackageSearch,
+  search: CandidateSource,
   { start, limit, isNewestFirst }: { start: Place | undefined; limit: number; isNewestFirst: boolean },
 ): Promise<{ found: PackageHit[]; next: string | null }> {
   const find = async (last: PlacedCandidate | undefined, most: number) => {
@@ -95,28 +95,21 @@ export async function searchDependents(
   { after, limit }: SearchPage,
 ): Promise<{ found: Dependent[]; next: string | null }> {
   const start = after === undefined ? undefined : placeOf(after, placeShape)
-  const searched = searchedIn(parts, principal, records)
+  const open = searchedOpener(parts, principal)
   const place = (one: Dependent): Place => [0, 0, one.name, one.record.key]
   const find = async (last: Dependent | undefined, most: number) => {
     const best = new Best<Dependent>(most, (a, b) => compare(place(a), place(b)))
     const from = last ? place(last) : start
-    await eachSearched(
-      parts.catalogue,
-      [...searched.values()],
-      async ({ record, view, lines: { isWhole } }, { needs }) => {
-        await findDependents(needs, record.scope, name, (found) => {
-          const one = { record, ...found }
-          const isBefore = from !== undefined && compare(place(one), from) <= 0
-          if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
-        })
-      },
-    )
+    await eachSearched(parts.catalogue, records.map(open), async ({ record, view, lines: { isWhole } }, { needs }) => {
+      await findDependents(needs, record.scope, name, (found) => {
+        const one = { record, ...found }
+        const isBefore = from !== undefined && compare(place(one), from) <= 0
+        if (!isBefore && (isWhole || view.maySee(one.name) !== false)) best.add(one)
+      })
+    })
     return best
   }
-  const show = async (one: Dependent) => {
-    const view = searched.get(one.record)?.view
-    return view && visibleDependent(view, one, name)
-  }
+  const show = (one: Dependent) => visibleDependent(open(one.record).view, one, name)
   const { found, last } = await shownPage(limit, find, show)
   return { found, next: last ? cursorAt(place(last)) : null }
 }
