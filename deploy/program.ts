@@ -130,7 +130,6 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
       configCommand(terminal),
       doctorCommand(terminal, ended),
       jobCommand(terminal),
-      storageCommand(terminal),
       webhookCommand(terminal),
       logCommand(terminal),
       benchCommand(terminal),
@@ -142,6 +141,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
       downgradeCommand(terminal),
       importCommand(terminal, ended),
       exportCommand(terminal),
+      storageCommand(terminal),
     ],
     Yours: [
       whoamiCommand(terminal),
