@@ -10,7 +10,7 @@ import type { Position } from '../../protocol/contract/records/changes.js'
 import type { Replica } from '../replica/replica.js'
 
 export interface WitnessingOptions {
-  replica: Pick<Replica, 'keys' | 'head' | 'receive'> & { readonly contradiction: Contradiction | undefined }
+  replica: Pick<Replica, 'keys' | 'receive' | 'beginsWith'> & { readonly contradiction: Contradiction | undefined }
   self: Witness
   key: KeyObject
   nowMs: () => number
@@ -37,7 +37,7 @@ export class Witnessing {
     const verdict = await replica.receive([], note)
     const { checkpoint, isPast } = replica.keys.verify(note)
     const { epoch, number } = checkpoint
-    const isHeld = verdict === 'known' && epoch === replica.head.epoch && number <= replica.head.number
+    const isHeld = verdict === 'known' && (await replica.beginsWith(checkpoint))
     const isShorter = epoch < this.#last.epoch || (epoch === this.#last.epoch && number < this.#last.number)
     if (!isHeld || isPast || isShorter || replica.contradiction) return
     this.#last = { epoch, number }

@@ -4,12 +4,13 @@
  */
 
 import type { Checkpoint } from '../../protocol/contract/log/checkpoint.js'
-import { leafOf } from '../../protocol/contract/log/entry.js'
+import { type LogEntry, leafOf } from '../../protocol/contract/log/entry.js'
 import { Frontier } from '../../protocol/contract/log/merkle.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { DatabaseOperation } from '../disk/disk.js'
+import { isDamage } from './database.js'
 import type { LevelRows } from './level-rows.js'
-import type { LogStore, StoredNote } from './log-store.js'
+import { type LogStore, type StoredNote, subtreeOf } from './log-store.js'
 import { EMPTY, type RecordsPosition } from './records-position.js'
 import { reduced } from './reduced.js'
 import type { GivenRows } from './rows-in-memory.js'
@@ -21,7 +22,10 @@ export interface CheckpointVerifier {
 
 type WriteOperations = (operations: DatabaseOperation[]) => Promise<void>
 
+/** Number of entries that are proved at a time, if there is a checkpoint among them. */
 const REPLAY_PAGE = 5000
+/** Size of the entries that are applied at a time. */
+const REPLAY_BYTES = 1024 * 1024
 
 export class Generation {
   readonly rows: LevelRows
@@ -70,17 +74,63 @@ export class Generation {
     this.#frontier = frontier
   }
 
-  /** Applies the stored log as far as signed checkpoints prove it, or up to `end`. It returns early when the node stops. */
+  /**
+   * Applies the stored log as far as signed checkpoints prove it, or up to `end`. It returns early when the node stops. The entries up to a
+   * checkpoint are read twice, to prove and to apply them, since fetched and folded history has no checkpoints and may not fit into memory.
+   */
   async replay(log: LogStore, keys: CheckpointVerifier, write: WriteOperations, end?: StoredNote): Promise<void> {
     while (!this.#stop.aborted) {
-      const tail = await log.tail(this.#frontier.size, REPLAY_PAGE, end)
-      if (!tail) return
-      const { checkpoint } = keys.verify(tail.note)
-      const frontier = this.#frontier.with(tail.items.map(leafOf))
+      const next = await this.#nextCheckpoint(log, end)
+      if (!next) return
+      const frontier = await this.#grownTo(log, next.number)
+      if (frontier.size < next.number) return
+      const { checkpoint } = keys.verify(next.note)
       if (Buffer.compare(frontier.root(), checkpoint.root) !== 0) return
-      await this.#apply(changesIn(tail.items), frontier, write)
+      await this.#applyStored(log, next.number, write)
+      this.#frontier = frontier
       this.#stand = { ...this.#stand, epoch: checkpoint.epoch }
     }
+  }
+
+  async #nextCheckpoint(log: LogStore, end: StoredNote | undefined): Promise<StoredNote | undefined> {
+    const { size } = this.#frontier
+    try {
+      const found = await log.checkpoint(size, REPLAY_PAGE)
+      const next = end && (!found || found.number > end.number) ? end : found
+      return next && next.number > size ? next : undefined
+    } catch (error) {
+      if (isDamage(error)) return undefined
+      throw error
+    }
+  }
+
+  /** The edge of the tree at the number `end`, or before the first entry that is missing. */
+  async #grownTo(log: LogStore, end: number): Promise<Frontier> {
+    const frontier = this.#frontier.with([])
+    for await (const span of log.spans(frontier.size, end)) {
+      if (this.#stop.aborted) break
+      const { root, count } = subtreeOf(span)
+      frontier.append(root, count)
+    }
+    return frontier
+  }
+
+  /** Throws `unavailable` if an entry that was proved a moment ago cannot be read any more. */
+  async #applyStored(log: LogStore, end: number, write: WriteOperations): Promise<void> {
+    let [at, bytes] = [this.#frontier.size, 0]
+    const entries: LogEntry[] = []
+    for await (const span of log.spans(at, end)) {
+      at += 'root' in span ? span.count : 1
+      if (!('body' in span)) continue
+      entries.push(span)
+      bytes += span.body.length
+      if (bytes < REPLAY_BYTES) continue
+      await this.#apply(changesIn(entries.splice(0)), write)
+      bytes = 0
+      if (this.#stop.aborted) return
+    }
+    if (at < end) throw new RegistryError('unavailable', `Entry ${at + 1} of the log was lost while it was replayed`)
+    await this.#apply(changesIn(entries), write)
   }
 
   /**
@@ -92,14 +142,14 @@ export class Generation {
     const items = held.filter((item) => item !== undefined)
     if (items.length < held.length) throw new RegistryError('unavailable', 'An entry after the baseline is missing')
     const existing = changesIn(items).filter(({ change }) => exists(change.scope))
-    await this.#apply(existing, this.#frontier.with(items.map(leafOf)), write)
+    await this.#apply(existing, write)
+    this.#frontier = this.#frontier.with(items.map(leafOf))
   }
 
-  async #apply(all: readonly ChangeInLog[], frontier: Frontier, write: WriteOperations): Promise<void> {
+  async #apply(all: readonly ChangeInLog[], write: WriteOperations): Promise<void> {
     const { changes, unknown } = understood(all, this.#stand)
     const { operations, grown } = await reduced(this.rows, changes)
     await write(operations)
     this.#stand = { ...this.#stand, rows: this.#stand.rows + grown, ...unknown }
-    this.#frontier = frontier
   }
 }

@@ -10,7 +10,7 @@ import type { Contradiction } from '../../protocol/contract/log/contradiction.js
 import { type LogItem, leafOf } from '../../protocol/contract/log/entry.js'
 import { wholeLength } from '../../protocol/contract/log/groups.js'
 import type { LogKeys } from '../../protocol/contract/log/keys.js'
-import type { Frontier } from '../../protocol/contract/log/merkle.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
 import type { ProvedRange } from '../../protocol/contract/log/range.js'
 import { realMs } from '../../protocol/contract/log/signed-time.js'
 import type { Position } from '../../protocol/contract/records/changes.js'
@@ -26,11 +26,12 @@ import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { ProvableLog } from '../../protocol/stores/proofs/prover.js'
 import type { RangeLog } from '../../protocol/stores/proofs/ranges.js'
 import { stalenessBound } from '../../protocol/stores/snapshots/snapshot.js'
+import type { DatabaseOperation } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
-import type { StoredNote, Tail } from './log-store.js'
+import type { LogStore, StoredNote, Tail } from './log-store.js'
 import { LogTrust, type LogTrustOptions, type VerifiedNote } from './log-trust.js'
 import { type BaselineStart, Records, type RepositoryRows } from './records.js'
 import type { GivenRows } from './rows-in-memory.js'
@@ -268,13 +269,45 @@ export class Replica {
     })
   }
 
-  /** Restores entries that were damaged or lost here. They must be of the epoch that is stored. */
-  repair(range: ProvedRange, epoch: number): Promise<void> {
+  /**
+   * Restores entries that were damaged or lost here. They must be of the epoch that is stored. `within`: as for `extend`. Without
+   * checkpoints in the fetched history, a rescue would have to take all of it as one page.
+   */
+  repair(range: ProvedRange, epoch: number, within?: string): Promise<void> {
+    return this.#rewrite(range.items, epoch, async (log) => {
+      const inner = this.#trust.readAny(within)
+      if (inner?.checkpoint.epoch !== epoch) return log.operations(range.items, [])
+      const roots = rootsOf(Frontier.of(range.start, range.before), range.leaves, [inner.checkpoint])
+      return log.operations(range.items, await this.#kept(inner, roots))
+    })
+  }
+
+  /** Stores consecutive entries of the log, of which the hidden ones are folded (folds.ts). They must be proved, or read here. */
+  fold(items: readonly LogItem[], epoch: number): Promise<void> {
+    return this.#rewrite(items, epoch, (log) => log.foldOperations(items))
+  }
+
+  #rewrite(
+    items: readonly LogItem[],
+    epoch: number,
+    operations: (log: LogStore) => Promise<DatabaseOperation[]>,
+  ): Promise<void> {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
-      if (epoch !== this.head.epoch || range.end > this.head.number) return
-      await this.#records.restore(range.items)
+      if (epoch !== this.head.epoch || (items.at(-1)?.number ?? 0) > this.head.number) return
+      await this.#records.restore(await operations(this.#records.log))
     })
+  }
+
+  /** The size of the entries [start, end), if none is missing and all hidden ones are folded. */
+  foldedBytes(start: number, end: number): Promise<number | undefined> {
+    return this.#records.log.foldedBytes(start, end)
+  }
+
+  /** True if the stored log is known to begin with the log of this checkpoint. False also if the hashes for that are not here. */
+  async beginsWith({ epoch, number, root }: Checkpoint): Promise<boolean> {
+    const own = epoch === this.head.epoch ? await this.#records.rootAt(number) : undefined
+    return own !== undefined && Buffer.compare(own, root) === 0
   }
 
   /** Root of the log that is stored. */

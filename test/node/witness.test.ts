@@ -75,6 +75,16 @@ describe('a witness', () => {
     await assert.rejects(cosigns(note), { code: 'log_contradiction' })
   })
 
+  it('does not cosign an earlier checkpoint that it lacks the hashes to check', async () => {
+    const fork = new SignedLog(ledger)
+    fork.batch()
+    await commit('four')
+    await replica.receive([], log.batch().note)
+    await replica.adopt({ epoch: 1, frontier: log.frontier() }, [])
+    assert.equal(await cosigns(log.sign(fork.frontier(), '2026-01-01T00:00:00.000Z')), false)
+    assert.equal(await cosigns(log.sign(log.frontier())), true)
+  })
+
   it('does not cosign a checkpoint that another key signed', async () => {
     const { items, note } = log.batch()
     await replica.receive(items, note)

@@ -128,6 +128,11 @@ export class Frontier {
     return frontier
   }
 
+  /** `edge`: smallest subtree first, as in a proof. */
+  static of(size: number, edge: readonly Uint8Array[]): Frontier {
+    return Frontier.fromJSON({ size, edge: edge.map(hexOf).reverse() })
+  }
+
   /** Number of leaves. */
   get size(): number {
     return this.#size
@@ -142,16 +147,17 @@ export class Frontier {
     return grown
   }
 
-  append(leaf: Uint8Array): void {
+  /** `count`: for the root of a complete subtree, its number of leaves, which must divide the size of this tree. */
+  append(leaf: Uint8Array, count = 1): void {
     if (leaf.length !== HASH_BYTES) throw new RegistryError('invalid', 'A leaf hash has 32 bytes')
     let node = leaf
-    for (let full = this.#size; full % 2 === 1; full = Math.floor(full / 2)) {
+    for (let full = this.#size / count; full % 2 === 1; full = Math.floor(full / 2)) {
       const left = this.#edge.pop()
       if (left) node = nodeHash(left, node)
     }
     // Copies the leaf, because the caller may reuse its buffer.
     this.#edge.push(node === leaf ? Uint8Array.from(leaf) : node)
-    this.#size++
+    this.#size += count
   }
 
   /** Whether this tree continues the tree with the given edge (smallest subtree first). */
