@@ -27,8 +27,8 @@ export interface ReadingSiteSource extends PageSource {
   authenticate: (request: HttpRequest) => Principal | Promise<Principal>
 }
 
-/** Returns undefined for a path that does not belong to the console. */
-export type ReadingSite = (request: HttpRequest) => Promise<Reply> | undefined
+/** Answers GET and HEAD. */
+export type ReadingSite = (request: HttpRequest) => Promise<Reply>
 
 const LOGIN = '/admin/login'
 const UNKNOWN = 'page_missing'
@@ -95,7 +95,6 @@ export async function openReadingSite(source: ReadingSiteSource): Promise<Readin
     )
 
   return (request) => {
-    if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
     const asset = serve(request)
     if (asset) return Promise.resolve(asset)
     if (isManualPath(request.path)) return showManual(request)

@@ -17,8 +17,16 @@ import { type LaterParts, laterAmong } from './later-parts.js'
 import { OwnIdentity } from './membership/own-identity.js'
 import type { NodeProgram } from './program.js'
 import { openClientPort } from './serving/open.js'
+import { type VisibleRepository, visibleRepositories } from './serving/visible-repositories.js'
 
-export async function startNode(settings: NodeSettings, program: NodeProgram): Promise<RunningPart> {
+/** A program that has started a node in its own process can ask it without HTTP. */
+export interface RunningNode extends RunningPart {
+  /** The fields that the features add to `/health`. */
+  health(): Record<string, unknown>
+  visibleRepositories(token: string | undefined): Promise<VisibleRepository[]>
+}
+
+export async function startNode(settings: NodeSettings, program: NodeProgram): Promise<RunningNode> {
   const log = logger('node', settings.logLevel, keepingWarnings(settings.data, program.logTo))
   const life = new Lifetime((failure, error) => log.warn(errorFields(error), failure))
   return life.begin(() => compose(settings, program, log, life))
@@ -29,7 +37,7 @@ async function compose(
   program: NodeProgram,
   general: Logger,
   life: Lifetime,
-): Promise<RunningPart> {
+): Promise<RunningNode> {
   const { version } = program
   const own = await OwnIdentity.open(settings)
   const self = own.current
@@ -57,7 +65,14 @@ async function compose(
   await NODE_FEATURES.start({ ...parts, port, status: () => NODE_FEATURES.status(parts) })
   const chosen = { engine: engine.engine.name, engineReason: engine.reason }
   log.info({ port, peer: parts.mesh.self, number: parts.state.head.number, ...chosen }, 'node is ready')
-  return { url, drain: () => drainPorts(listening), idle: () => life.idle(), close: () => life.close() }
+  return {
+    url,
+    health: () => NODE_FEATURES.health(parts),
+    visibleRepositories: (token) => visibleRepositories(parts, token),
+    drain: () => drainPorts(listening),
+    idle: () => life.idle(),
+    close: () => life.close(),
+  }
 }
 
 /** Peers send requests before all features are open, so `later` knows each part as soon as it exists. */

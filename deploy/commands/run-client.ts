@@ -9,10 +9,11 @@ import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
+import type { RunningNode } from '../../node/main.js'
+import type { VisibleRepository } from '../../node/serving/visible-repositories.js'
 import type { Format } from '../../protocol/format/format.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { recordStep } from '../builds/run-record.js'
-import { Client } from '../client.js'
 import { environmentOf, hasEnvironment } from '../client-variables.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor, loginToken } from '../credentials.js'
@@ -21,17 +22,11 @@ import { loadClientFormats } from '../format-modules/setting.js'
 import type { Home, Variables } from '../platform/home.js'
 import { makePrivate } from '../platform/private-file.js'
 import { startProgram } from '../platform/programs.js'
-import { chosenSites, type SiteCandidate } from '../sites.js'
+import { chosenSites } from '../sites.js'
 import { settingsFor, type Terminal } from '../terminal.js'
 import { programVersion } from '../version.js'
 import { repeatable } from './options.js'
 import { pastProxy } from './past-proxy.js'
-
-interface Found extends SiteCandidate {
-  format: string
-  type: string
-  isPublic: boolean
-}
 
 interface RunFlags {
   join?: string
@@ -43,7 +38,7 @@ interface RunFlags {
 
 const READY_MS = 60_000
 const CATCH_UP_MS = 600_000
-const POLL_MS = 50
+const POLL_MS = 10
 /** Exit code of shells for a command that was not found. */
 const NOT_FOUND = 127
 const MOST_NAMED = 10
@@ -95,8 +90,8 @@ async function runBeside(
     onlyBorrows: true,
   })
   try {
-    await untilSynced(node.url)
-    const found = await visibleRepositories(new Client({ url: node.url, token }))
+    await untilSynced(node)
+    const found = await node.visibleRepositories(token)
     const chosen = chooseRepositories(found, repository, formats)
     const doubt = describeDoubt(found, chosen, repository)
     if (doubt !== undefined) terminal.err.write(`cairn: ${doubt}\n`)
@@ -123,10 +118,9 @@ async function runBeside(
  * Waits until the node has the log and the lists of advisories, from the primary or, if that is unreachable, from its peers. A node that is
  * still catching up with a primary that answers gets more time.
  */
-async function untilSynced(url: string): Promise<void> {
+async function untilSynced(node: RunningNode): Promise<void> {
   for (let waited = 0; ; waited += POLL_MS) {
-    const health = (await (await fetch(`${url}/health`)).json()) as Record<string, unknown>
-    const { number, log_number, records, outdated } = health
+    const { number, log_number, records, outdated } = node.health()
     if (records !== 'arriving' && number === log_number && !outdated) return
     if (outdated && waited >= CATCH_UP_MS)
       throw new RegistryError('unavailable', `The node did not catch up in time: ${outdated}`)
@@ -139,13 +133,12 @@ async function untilSynced(url: string): Promise<void> {
   }
 }
 
-async function visibleRepositories(client: Client): Promise<Found[]> {
-  const all = await client.all('GET /repositories', { query: { limit: 1000 } })
-  return all.map(({ repo_type: type, is_public: isPublic, ...others }) => ({ ...others, type, isPublic }))
-}
-
 /** Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order. Throws `missing`. */
-function chooseRepositories(found: readonly Found[], named: readonly string[], formats: readonly Format[]): Found[] {
+function chooseRepositories(
+  found: readonly VisibleRepository[],
+  named: readonly string[],
+  formats: readonly Format[],
+): VisibleRepository[] {
   const wanted = named.map((key) => {
     const repository = found.find((one) => one.key === key)
     if (!repository) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
@@ -162,8 +155,8 @@ function chooseRepositories(found: readonly Found[], named: readonly string[], f
 
 /** Names the repositories that were chosen among several, since another one may hold what the build needs. */
 function describeDoubt(
-  found: readonly Found[],
-  chosen: readonly Found[],
+  found: readonly VisibleRepository[],
+  chosen: readonly VisibleRepository[],
   named: readonly string[],
 ): string | undefined {
   const doubtful = chosen.flatMap(({ key, format, type }) => {
@@ -176,7 +169,7 @@ function describeDoubt(
 }
 
 async function clientVariables(
-  repositories: readonly Found[],
+  repositories: readonly VisibleRepository[],
   { url, token, folder }: { url: string; token: string | undefined; folder: string },
   formats: readonly Format[],
   { environment: inherited, platform }: Home,

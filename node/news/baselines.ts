@@ -23,9 +23,9 @@ import { deadline } from '../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { pace } from '../../protocol/runtime/reading/pace.js'
 import type { Blobs } from '../../protocol/stores/blobs/store.js'
+import type { GivenRows } from '../replica/given-rows.js'
 import type { BaselineStart } from '../replica/records.js'
 import type { Replica } from '../replica/replica.js'
-import type { GivenRows } from '../replica/rows-in-memory.js'
 import type { LogSource } from './range-fetch.js'
 
 export interface NodeBaselinesOptions {

@@ -9,11 +9,11 @@ import { Frontier } from '../../protocol/contract/log/merkle.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
+import type { GivenRows } from './given-rows.js'
 import type { LevelRows } from './level-rows.js'
 import { type LogStore, type StoredNote, subtreeOf } from './log-store.js'
 import { EMPTY, type RecordsPosition } from './records-position.js'
 import { reduced } from './reduced.js'
-import type { GivenRows } from './rows-in-memory.js'
 import { type ChangeInLog, changesIn, understood } from './stopped.js'
 
 export interface CheckpointVerifier {

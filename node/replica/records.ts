@@ -15,11 +15,12 @@ import type { Rows } from '../../protocol/contract/records/rows.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { failpoint } from '../../protocol/runtime/failpoint.js'
 import type { SerialQueue } from '../../protocol/runtime/turn.js'
-import { MetadataState } from '../../protocol/stores/metadata/state.js'
+import { type FleetRows, MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { Database, DatabaseOperation, Disk } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { isDamage, openDatabase, startOver } from './database.js'
 import { type CheckpointVerifier, Generation } from './generation.js'
+import { type GivenRows, parsingInto } from './given-rows.js'
 import { LevelRows } from './level-rows.js'
 import { LogStore, type StoredNote } from './log-store.js'
 import { missedMoves } from './missed-moves.js'
@@ -32,7 +33,6 @@ import {
   switchOperations,
 } from './records-position.js'
 import { type Reduced, reduced } from './reduced.js'
-import { type GivenRows, RowsInMemory } from './rows-in-memory.js'
 import { type ChangeInLog, changesIn, needsReplay, type StoppedRepositories, understood } from './stopped.js'
 import { storedTree } from './stored-tree.js'
 import { keepTakenBack } from './taken-back.js'
@@ -439,8 +439,8 @@ export class Records {
    */
   async adopt({ epoch, frontier }: BaselineStart, given: GivenRows, isBorrowing: boolean): Promise<void> {
     const next = await this.#beginGeneration()
-    const fleet = isBorrowing ? new RowsInMemory() : undefined
-    await next.store(frontier, fleet?.keep(given) ?? given, (operations) => this.#db.batch(operations))
+    const fleet = isBorrowing ? { repositories: [], access: [] } : undefined
+    await next.store(frontier, fleet ? parsingInto(fleet, given) : given, (operations) => this.#db.batch(operations))
     if (epoch > this.#stand.epoch) await this.#leaveEpoch()
     await this.#switchTo(next.rows, { ...next.stand, epoch, ...(isBorrowing && { isBorrowing }) }, [], fleet)
   }
@@ -489,7 +489,7 @@ export class Records {
     rows: LevelRows,
     stand: RecordsPosition,
     operations: readonly DatabaseOperation[] = [],
-    fleet?: RowsInMemory,
+    fleet?: FleetRows,
   ): Promise<void> {
     await this.#db.batch([...operations, ...switchOperations(stand)], { sync: true })
     const before = this.#rows
@@ -501,7 +501,7 @@ export class Records {
   }
 
   /** Directs readers to other rows. Their position may be an earlier one, so the tree forgets the roots that it has computed. */
-  async #showRows(rows: LevelRows, stand: RecordsPosition, fleet?: RowsInMemory): Promise<void> {
+  async #showRows(rows: LevelRows, stand: RecordsPosition, fleet?: FleetRows): Promise<void> {
     this.#rows = rows
     this.#stand = stand
     this.#frontier = Frontier.fromJSON(stand.frontier)

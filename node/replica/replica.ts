@@ -29,12 +29,12 @@ import { stalenessBound } from '../../protocol/stores/snapshots/snapshot.js'
 import type { DatabaseOperation } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
+import type { GivenRows } from './given-rows.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { LogStore, StoredNote, Tail } from './log-store.js'
 import { LogTrust, type LogTrustOptions, type VerifiedNote } from './log-trust.js'
 import { type BaselineStart, Records, type RepositoryRows } from './records.js'
-import type { GivenRows } from './rows-in-memory.js'
 import type { StoppedRepositories } from './stopped.js'
 
 /** The result of a batch. `behind`: entries are missing and must be fetched, which is impossible while the disk accepts no writes. */

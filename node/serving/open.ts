@@ -81,7 +81,7 @@ export async function openClientPort(settings: NodeSettings, parts: ClientPortPa
     anonymous: settings.anonymous,
     outdated: guard,
   })
-  const pages = await nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
+  const pages = nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
   const answer = createApp({
     handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
     unknown: (request) => pages(request, true),

@@ -1,8 +1,8 @@
-/** The console's pages for readers, from the records of this node. */
-import { openReadingSite } from '../../admin/reading-site.js'
+/** The console's pages for readers, from the records of this node. Their code is loaded with the first visit, which most nodes never get. */
+import type { ReadingSite, ReadingSiteSource } from '../../admin/reading-site.js'
 import { formats } from '../../formats/index.js'
 import { isConsolePath, withPrefixedLinks } from '../../protocol/http/path.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
+import { type HttpRequest, isRead } from '../../protocol/http/request.js'
 import type { AppHandler } from '../../protocol/process/app/app.js'
 import type { Gate } from '../../protocol/registry/access/gate.js'
 import type { Api } from '../../protocol/rest/api/serve.js'
@@ -20,15 +20,15 @@ export interface NodePagesParts {
 }
 
 /** `isLost`: nothing else at this node has the address. */
-export async function nodePages({
+export function nodePages({
   name,
   state,
   gate,
   api,
   replica,
   outdated,
-}: NodePagesParts): Promise<(request: HttpRequest, isLost?: boolean) => ReturnType<AppHandler>> {
-  const site = await openReadingSite({
+}: NodePagesParts): (request: HttpRequest, isLost?: boolean) => ReturnType<AppHandler> {
+  const source: ReadingSiteSource = {
     rest: api,
     gate,
     metadata: state,
@@ -46,9 +46,12 @@ export async function nodePages({
       const credentials = request.headers.get('authorization')
       return credentials === undefined ? gate.anonymous : gate.authenticate(credentials, request.remote)
     },
-  })
+  }
+  let site: Promise<ReadingSite> | undefined
+  const show = async (request: HttpRequest) => {
+    site ??= import('../../admin/reading-site.js').then(({ openReadingSite }) => openReadingSite(source))
+    return withPrefixedLinks(request, await (await site)(request))
+  }
   return (request, isLost = false) =>
-    isLost || isConsolePath(request.path)
-      ? site(request)?.then((reply) => withPrefixedLinks(request, reply))
-      : undefined
+    isRead(request) && (isLost || isConsolePath(request.path)) ? show(request) : undefined
 }

@@ -25,6 +25,6 @@ it('a node lists packages of which it knows only the name', async (t) => {
     authenticate: () => gate.anonymous,
   })
   const reply = await site(requestOf('GET', '/browse/npm-remote'))
-  assert.equal(reply?.status, 200)
-  assert.match(String(reply && (await bodyOf(reply))), />left-pad<\/a>/)
+  assert.equal(reply.status, 200)
+  assert.match(String(await bodyOf(reply)), />left-pad<\/a>/)
 })

@@ -42,6 +42,12 @@ const RECENT_CHANGES = 1000
 /** In bytes: the tags of large packages that are kept, and one of them. */
 const [KEPT_TAG_BYTES, TAG_BYTES] = [8 * 1024 * 1024, 200]
 
+/** The rows that are kept in memory. */
+export interface FleetRows {
+  repositories: Tables['repository'][]
+  access: [kind: FleetRecordKind, id: string, record: Tables['access']][]
+}
+
 export class MetadataState implements Metadata {
   head: Position
   configured = 0
@@ -96,13 +102,9 @@ export class MetadataState implements Metadata {
     return new MetadataState(rows, head)
   }
 
-  /** Switches to other rows, for example those of a rebuilt replica. `fleet`: a quicker way to those of them that belong to the fleet. */
-  async replace(rows: Rows, head: Position, fleet: Pick<Rows, 'scan'> = rows): Promise<void> {
-    const repositories: Tables['repository'][] = []
-    const access: [FleetRecordKind, string, FleetRecords[FleetRecordKind]][] = []
-    for await (const { value } of fleet.scan('repository', FLEET, {})) repositories.push(value)
-    for await (const { key, value } of fleet.scan('access', FLEET, {}))
-      access.push([key.name as FleetRecordKind, key.sub, value])
+  /** Switches to other rows, for example those of a rebuilt replica. `fleet`: those of them that belong to the fleet, if they are at hand. */
+  async replace(rows: Rows, head: Position, fleet?: FleetRows): Promise<void> {
+    const { repositories, access } = fleet ?? (await fleetRowsIn(rows))
     this.#stored = rows
     this.#rows = rows
     this.head = head
@@ -389,6 +391,14 @@ export class MetadataState implements Metadata {
     this.#access.set(kind, map)
     return map as Map<string, FleetRecords[K]>
   }
+}
+
+async function fleetRowsIn(rows: Rows): Promise<FleetRows> {
+  const fleet: FleetRows = { repositories: [], access: [] }
+  for await (const { value } of rows.scan('repository', FLEET, {})) fleet.repositories.push(value)
+  for await (const { key, value } of rows.scan('access', FLEET, {}))
+    fleet.access.push([key.name as FleetRecordKind, key.sub, value])
+  return fleet
 }
 
 /** The index at which a repository with this key is, or belongs. */
