@@ -1,11 +1,14 @@
 /**
- * A new node and `cairn run`, from the start of the program to the end of a real `npm install` with an empty cache. The install goes through
- * the private virtual repository, with a token. The new node then goes on until it has everything, which shows its peak memory.
- * The peak memory includes the tables that LevelDB has mapped.
+ * A new node, a node that may hold only a few repositories, and `cairn run`, from the start of the program until they are ready, and to the
+ * end of a real `npm install` with an empty cache. The install goes through the private virtual repository, with a token. The two nodes then
+ * go on until they have everything, which shows their peak memory and their disk.
  *
- * The first install misses its aim. The node's start and npm itself take about four seconds together, and a new process must still compile
- * its code and ask the primary for every record and file. Before it answers, a node also takes in all users, tokens and repositories, of
- * which the million has ten times as many. `cairn run` then lists all repositories, to choose one for each format.
+ * The time until a node is ready does not depend on the number of versions. Loading and compiling 10 MB of code takes nearly half of it.
+ * Most of the rest goes into users, tokens, grants and repositories, of which the million has 41,000 and which every node takes in. The
+ * first install adds npm's own time, and a question to the primary for every record and file.
+ *
+ * With these records, a node's live heap is 68 MB. While it loads, V8 adds half of that for old garbage and 64 MB for the young
+ * generation. About 75 MB are native memory, and 60 to 95 MB are the program's and LevelDB's mapped files.
  */
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -16,7 +16,10 @@ import { STORED_RUN } from '../replica/stored-tree.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 
 export interface LogRepairOptions {
-  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'fold' | 'foldedBytes' | 'isBorrowing' | 'heldLog'>
+  replica: Pick<
+    Replica,
+    'head' | 'root' | 'entries' | 'repair' | 'fold' | 'compact' | 'foldedBytes' | 'isBorrowing' | 'heldLog'
+  >
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
   /** Number of entries at the beginning of the log that need not be checked. Default 0. */
@@ -48,12 +51,14 @@ export async function repairLog(
     return held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
   }
   let [repaired, read] = [0, 0]
+  let newlyFolded: { start: number; end: number } | undefined
   for (let start = from - (from % MAX_RANGE); start < length;) {
     signal.throwIfAborted()
     const end = rangeEnd(start, log)
     const isOld = () => end <= (foldable?.() ?? 0)
     const folded = isOld() ? await replica.foldedBytes(start, end) : undefined
     const checked = folded === undefined ? await repairRange(start, end, isOld) : undefined
+    if (checked && isOld()) newlyFolded = { start: newlyFolded?.start ?? start, end }
     read += folded ?? 0
     for (const item of checked ?? [])
       if (item) read += bytesOf(item)
@@ -63,6 +68,7 @@ export async function repairLog(
     await setTimeout(Math.max(0, aheadMs), undefined, { signal })
     await giveWay?.()
   }
+  if (newlyFolded) await replica.compact(newlyFolded.start, newlyFolded.end)
   return repaired
 }
 

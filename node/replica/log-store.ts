@@ -70,6 +70,11 @@ export class LogStore {
     return operations
   }
 
+  /** Frees the room of what was deleted among the entries (after, end] and their checkpoints. */
+  async compact(after: number, end: number): Promise<void> {
+    for (const keyOf of [logKey, noteKey]) await this.#db.compact?.(keyOf(after), keyOf(end))
+  }
+
   /** The size of the entries (after, end], if none is missing and all hidden ones are folded. */
   async foldedBytes(after: number, end: number): Promise<number | undefined> {
     let [at, bytes] = [after, 0]

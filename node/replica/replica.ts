@@ -299,6 +299,11 @@ export class Replica {
     })
   }
 
+  /** Frees the room of the hashes that were folded among the entries [start, end). */
+  compact(start: number, end: number): Promise<void> {
+    return this.#records.log.compact(start, end)
+  }
+
   /** The size of the entries [start, end), if none is missing and all hidden ones are folded. */
   foldedBytes(start: number, end: number): Promise<number | undefined> {
     return this.#records.log.foldedBytes(start, end)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash, randomUUID } from 'node:crypto'
 import { after, afterEach, before, describe, it } from 'node:test'
+import type { RunningNode } from '../../node/main.js'
 import type { NodeProgram } from '../../node/program.js'
 import { BuildStepWatch } from '../../node/serving/build-step.js'
 import type { NodeSettings, RunningPart } from '../../protocol/process/settings.js'
@@ -18,7 +19,7 @@ const FILES = 3
 interface NewNode {
   id: string
   settings: NodeSettings
-  part: RunningPart
+  part: RunningNode
   get(path: string, authorization?: string): Promise<Response>
 }
 
@@ -117,6 +118,14 @@ describe('a new node of a large fleet', () => {
     assert.doesNotMatch(await (await strict.get('/api/v1/search/packages?q=left')).text(), /left-pad/)
     assert.equal((await strict.get(DOCUMENT, fleet.admin)).status, 200)
     assert.notEqual((await strict.get('/repository/secret/0.txt', fleet.admin)).status, 200)
+  })
+
+  it('tells `cairn run` of the repositories that its token may see, and refuses an unknown token', async () => {
+    const { part } = await join({ onlyBorrows: true })
+    const keys = async (token?: string) => (await part.visibleRepositories(token)).map(({ key }) => key)
+    assert.deepEqual(await keys(), ['js', 'mirror', 'py'])
+    assert.deepEqual(await keys(fleet.admin.replace('Bearer ', '')), ['js', 'mirror', 'py', 'secret'])
+    await assert.rejects(keys('unknown'), { kind: 'unauthenticated' })
   })
 
   it('shows new versions and obeys new blocks for packages that it has served before', async () => {

@@ -1,6 +1,6 @@
 /** The log of a node that may see one small repository beside a large one, in a real LevelDB. Proofs are compared with the whole tree. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, it } from 'node:test'
@@ -121,6 +121,12 @@ describe('a node that folds the old entries of other repositories', () => {
     assert.equal((await keysOf('note')).length, 3)
     assert.equal(await check(FOLDED), 0)
     assert.deepEqual(primary.asks, [])
+  })
+
+  it('gives the room of the folded hashes back to the disk', async () => {
+    const folder = join(dir, 'records')
+    const sizes = await Promise.all((await readdir(folder)).map(async (name) => (await stat(join(folder, name))).size))
+    assert.ok(sizes.reduce((sum, size) => sum + size) < FOLDED * 32, String(sizes))
   })
 
   it('proves its own entries, and the consistency of recent checkpoints', async () => {
