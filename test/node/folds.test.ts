@@ -109,6 +109,9 @@ describe('a node that folds the old entries of other repositories', () => {
     })
     const held = (start: number, end: number) => replica.entries(start, end)
     ranges = new RangeFetch({ sources: () => [primary], held, blame: assert.fail, log: assert.fail })
+    // A restart moves the entries from LevelDB's write buffer into a table, where old entries are.
+    await replica.close()
+    await open()
     await check(FOLDED)
   })
   afterEach(async () => {
