@@ -7,10 +7,10 @@
  * Most of the rest goes into users, tokens, grants and repositories, of which the million has 41,000 and which every node takes in. The
  * first install adds npm's own time, and a question to the primary for every record and file.
  *
- * With these records, a node's live heap is 68 MB. While it loads, V8 adds half of that for old garbage and 64 MB for the young
+ * With these records, a node's live heap is 68 MB. While it loads, V8 adds a quarter for old garbage and 64 MB for the young
  * generation. About 75 MB are native memory, and 60 to 95 MB are the program's and LevelDB's mapped files. The peak
  * comes afterwards, and does not follow the number of versions either: the catalogue reads the package with 10,000 versions and the image
- * with 20,000 tags as a whole, which adds more than 40 MB to the live heap, and 100 MiB to the process.
+ * with 20,000 tags as a whole, which adds more than 40 MB to the live heap.
  */
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
