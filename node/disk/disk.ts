@@ -23,8 +23,6 @@ export interface Database {
   bytes(range: KeyRange): AsyncIterable<[string, Uint8Array]>
   keys(range: KeyRange): AsyncIterable<string>
   clear(range: KeyRange): Promise<void>
-  /** Frees the room of deleted keys between these two now. LevelDB may otherwise keep it for months. */
-  compact?(first: string, last: string): Promise<void>
   close(): Promise<void>
 }
 

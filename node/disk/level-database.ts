@@ -87,12 +87,6 @@ export class LevelDatabase implements OpenDatabase {
     return this.#level.clear(range)
   }
 
-  compact(first: string, last: string): Promise<void> {
-    // The types of `level` have only the methods that it also has in browsers.
-    const level = this.#level as unknown as { compactRange(first: string, last: string): Promise<void> }
-    return level.compactRange(first, last)
-  }
-
   close(): Promise<void> {
     return this.#level.close()
   }

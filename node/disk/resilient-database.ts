@@ -93,11 +93,6 @@ export class ResilientDatabase implements Database {
     return this.#write(() => this.#db.clear(range), [])
   }
 
-  /** Writes do not wait for it. If it fills the disk, the next one is refused. */
-  async compact(first: string, last: string): Promise<void> {
-    if (!this.#refusal) await this.#read(async (db) => db.compact?.(first, last))
-  }
-
   close(): Promise<void> {
     return this.#turn.run(async () => {
       this.#refusal = undefined

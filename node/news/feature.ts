@@ -20,7 +20,6 @@ import { Rebroadcast } from '../mesh/connections/rebroadcast.js'
 import type { ConnectedPeer, Mesh } from '../mesh/mesh.js'
 import type { ReplicaParts } from '../replica/feature.js'
 import { NodeBaselines } from './baselines.js'
-import { foldableEntries } from './foldable.js'
 import { LogFollower } from './follow.js'
 import { RecordLoading } from './loading.js'
 import { LogRepairer } from './log-repair.js'
@@ -95,8 +94,8 @@ function openNews(parts: NewsNeeds): NewsParts {
     random: Math.random,
     onError: (error) => log.warn(errorFields(error), 'peers could not be told what the primary said'),
   })
-  const { repairer, baselines, loading } = openLoading(parts, ranges, () => follow.isReloading)
-  const follow: LogFollower = new LogFollower({
+  const { repairer, baselines, loading } = openLoading(parts, ranges)
+  const follow = new LogFollower({
     onNotice: (notice) => notices.hear(notice),
     onGap: () => later('gaps').end.requireHighest(),
     onRefused: () => later('gaps').end.ask(),
@@ -148,11 +147,7 @@ function openNotices(parts: NewsNeeds): Pick<NewsParts, 'onNotice'> & { notices:
 }
 
 /** The parts that get records without following the log from its beginning, and that fetch what the stored log lacks. */
-function openLoading(
-  parts: NewsNeeds,
-  ranges: RangeFetch,
-  isReloading: () => boolean,
-): Pick<NewsParts, 'repairer' | 'baselines' | 'loading'> {
+function openLoading(parts: NewsNeeds, ranges: RangeFetch): Pick<NewsParts, 'repairer' | 'baselines' | 'loading'> {
   const { settings, program, own, self, link, pending, replica, mesh, log, life, later } = parts
   // A node that exists only for a short time does not fetch history that it does not need.
   const keepsHistory = !self.ephemeral
@@ -160,10 +155,6 @@ function openLoading(
     replica,
     ranges,
     bytesPerSecond: settings.scrubRate,
-    foldable: () => {
-      const node = { repositories: own.current.repositories, isHub: settings.hub, far: program.far }
-      return isReloading() ? 0 : foldableEntries(replica, node)
-    },
     onError: (error) => log.info(errorFields(error), 'the log that is held was not looked through to its end'),
   })
   if (settings.scrubRate > 0 && keepsHistory) repairer.start()

@@ -92,8 +92,6 @@ export class LogFollower {
   /** True once the primary itself was heard since the start. A node that does not know the time cannot learn it from peers. */
   #heard = false
   #isListening = false
-  /** True from the start of `reloadVisible` until it has succeeded. */
-  isReloading = false
   /** The end of the primary's log at the last heartbeat. */
   #primaryNumber = 0
 
@@ -182,8 +180,7 @@ export class LogFollower {
    */
   async reloadVisible(): Promise<void> {
     const { replica, link, ranges } = this.#options
-    this.isReloading = true
-    // Entries that a baseline made unnecessary, and folded ones, are needed for this.
+    // Entries that a baseline made unnecessary are needed for this.
     await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, this.#stop.signal)
     const end = replica.head.number
     for (let after = 0; after < end;) {
@@ -199,7 +196,6 @@ export class LogFollower {
       after = items.at(-1)?.number ?? end
     }
     await replica.reinterpret()
-    this.isReloading = false
   }
 
   async #run(): Promise<void> {

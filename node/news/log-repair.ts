@@ -1,8 +1,7 @@
 /**
  * Checks the stored log at a limited rate for entries that the disk damaged or lost, and fetches only those. A range with missing entries
  * is requested without the entries that are intact, and proved as a whole. Rows are checked and rebuilt separately (replica/level-rows.ts). Without
- * this check, a peer that asks for such an entry would be the first to notice. The same pass folds old entries (replica/folds.ts), and fetches
- * folded ones again if they are to be kept.
+ * this check, a peer that asks for such an entry would be the first to notice.
  */
 import { setTimeout } from 'node:timers/promises'
 import { bytesOf } from '../../protocol/contract/log/entry.js'
@@ -16,59 +15,40 @@ import { STORED_RUN } from '../replica/stored-tree.js'
 import { type RangeFetch, rangeEnd } from './range-fetch.js'
 
 export interface LogRepairOptions {
-  replica: Pick<
-    Replica,
-    'head' | 'root' | 'entries' | 'repair' | 'fold' | 'compact' | 'foldedBytes' | 'isBorrowing' | 'heldLog'
-  >
+  replica: Pick<Replica, 'head' | 'root' | 'entries' | 'repair' | 'isBorrowing' | 'heldLog'>
   ranges: Pick<RangeFetch, 'fetch'>
   bytesPerSecond: number
   /** Number of entries at the beginning of the log that need not be checked. Default 0. */
   from?: number
-  /** Number of entries at the beginning of the log that are to be folded. It is asked for each range. Default: none. */
-  foldable?: () => number
   /** Awaited after each range. */
   giveWay?: () => Promise<void>
 }
 
 /** Returns the number of restored entries. Throws what `RangeFetch.fetch` throws. */
 export async function repairLog(
-  { replica, ranges, bytesPerSecond, from = 0, foldable, giveWay }: LogRepairOptions,
+  { replica, ranges, bytesPerSecond, from = 0, giveWay }: LogRepairOptions,
   signal: AbortSignal,
 ): Promise<number> {
   const { epoch, number: length } = replica.head
   const log: KnownLog = { epoch, length, root: replica.root }
   const begunMs = performance.now()
-  /** Returns the entries as they were found. Large ones are read and fetched a few at a time. */
-  const repairRange = async (start: number, end: number, isOld: () => boolean) => {
-    const held = await replica.entries(start, end)
-    if (held.every((item) => item !== undefined)) {
-      if (isOld()) await replica.fold(held, epoch)
-      return held
-    }
-    const fetched = await ranges.fetch(log, start, end, signal)
-    for (const { range, note } of fetched)
-      await (isOld() ? replica.fold(range.items, epoch) : replica.repair(range, epoch, note))
-    return held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
-  }
   let [repaired, read] = [0, 0]
-  let newlyFolded: { start: number; end: number } | undefined
   for (let start = from - (from % MAX_RANGE); start < length;) {
     signal.throwIfAborted()
     const end = rangeEnd(start, log)
-    const isOld = () => end <= (foldable?.() ?? 0)
-    const folded = isOld() ? await replica.foldedBytes(start, end) : undefined
-    const checked = folded === undefined ? await repairRange(start, end, isOld) : undefined
-    if (checked && isOld()) newlyFolded = { start: newlyFolded?.start ?? start, end }
-    read += folded ?? 0
-    for (const item of checked ?? [])
+    const held = await replica.entries(start, end)
+    const fetched = held.includes(undefined) ? await ranges.fetch(log, start, end, signal) : []
+    for (const { range, note } of fetched) await replica.repair(range, epoch, note)
+    // Large entries are read and fetched a few at a time.
+    const checked = held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
+    for (const item of checked)
       if (item) read += bytesOf(item)
       else repaired++
-    start = checked ? start + checked.length : end
+    start += checked.length
     const aheadMs = (read / bytesPerSecond) * 1000 - (performance.now() - begunMs)
     await setTimeout(Math.max(0, aheadMs), undefined, { signal })
     await giveWay?.()
   }
-  if (newlyFolded) await replica.compact(newlyFolded.start, newlyFolded.end)
   return repaired
 }
 

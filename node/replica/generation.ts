@@ -11,7 +11,7 @@ import type { DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
 import type { GivenRows } from './given-rows.js'
 import type { LevelRows } from './level-rows.js'
-import { type LogStore, type StoredNote, subtreeOf } from './log-store.js'
+import type { LogStore, StoredNote } from './log-store.js'
 import { EMPTY, type RecordsPosition } from './records-position.js'
 import { reduced } from './reduced.js'
 import { type ChangeInLog, changesIn, understood } from './stopped.js'
@@ -76,7 +76,7 @@ export class Generation {
 
   /**
    * Applies the stored log as far as signed checkpoints prove it, or up to `end`. It returns early when the node stops. The entries up to a
-   * checkpoint are read twice, to prove and to apply them, since fetched and folded history has no checkpoints and may not fit into memory.
+   * checkpoint are read twice, to prove and to apply them, since history that an earlier version has fetched has no checkpoints, and may not fit into memory.
    */
   async replay(log: LogStore, keys: CheckpointVerifier, write: WriteOperations, end?: StoredNote): Promise<void> {
     while (!this.#stop.aborted) {
@@ -107,10 +107,9 @@ export class Generation {
   /** The edge of the tree at the number `end`, or before the first entry that is missing. */
   async #grownTo(log: LogStore, end: number): Promise<Frontier> {
     const frontier = this.#frontier.with([])
-    for await (const span of log.spans(frontier.size, end)) {
+    for await (const { item } of log.items(frontier.size, end)) {
       if (this.#stop.aborted) break
-      const { root, count } = subtreeOf(span)
-      frontier.append(root, count)
+      frontier.append(leafOf(item))
     }
     return frontier
   }
@@ -119,11 +118,11 @@ export class Generation {
   async #applyStored(log: LogStore, end: number, write: WriteOperations): Promise<void> {
     let [at, bytes] = [this.#frontier.size, 0]
     const entries: LogEntry[] = []
-    for await (const span of log.spans(at, end)) {
-      at += 'root' in span ? span.count : 1
-      if (!('body' in span)) continue
-      entries.push(span)
-      bytes += span.body.length
+    for await (const { item } of log.items(at, end)) {
+      at++
+      if (!('body' in item)) continue
+      entries.push(item)
+      bytes += item.body.length
       if (bytes < REPLAY_BYTES) continue
       await this.#apply(changesIn(entries.splice(0)), write)
       bytes = 0

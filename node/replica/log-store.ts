@@ -1,6 +1,6 @@
 /**
  * The log as a node stores it: the entries that it received, in order, and the checkpoints that they were verified against. Peers that were
- * away get their missing tail from here. Old entries that this node may not see can be folded (folds.ts).
+ * away get their missing tail from here.
  *
  *     log\0<number, 16 hex digits>   ->  u8 1 | u32 CRC-32 of key and rest | 16 bytes salt | body
  *                                        u8 2 | u32 CRC-32 of key and rest | 32 bytes leaf hash
@@ -9,12 +9,9 @@
  */
 import { crc32 } from 'node:zlib'
 import { bytesOf, type LogItem, leafOf, SALT_BYTES } from '../../protocol/contract/log/entry.js'
-import { hashNotHeld, largestSubtrees, SparseTree, type Subtree } from '../../protocol/contract/log/sparse-tree.js'
-import { type LogLeaves, TILE } from '../../protocol/contract/log/tree.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Database, DatabaseOperation } from '../disk/disk.js'
 import { isDamage } from './database.js'
-import { foldOperation, readFold, tileOf, unfoldBeyond } from './folds.js'
 import { seal, unseal } from './level-rows.js'
 
 export interface Tail {
@@ -51,86 +48,13 @@ export class LogStore {
     ]
   }
 
-  /**
-   * Like `operations` for consecutive entries, but folds each whole tile that has hidden ones. The checkpoints in such a tile are deleted,
-   * since they could not be verified any more.
-   */
-  async foldOperations(items: readonly LogItem[]): Promise<DatabaseOperation[]> {
-    const operations: DatabaseOperation[] = []
-    for (const [tile, own] of Map.groupBy(items, ({ number }) => tileOf(number - 1))) {
-      const hidden = own.length === TILE ? own.filter((item) => 'leaf' in item) : []
-      if (hidden.length > 0) {
-        for (const keyOf of [logKey, noteKey])
-          for await (const key of this.#db.keys({ gt: keyOf(tile), lt: `${keyOf(tile + TILE)}\u0001` }))
-            operations.push({ type: 'del', key })
-        operations.push(foldOperation(tile, largestSubtrees(hidden.map(subtreeOf))))
-      }
-      operations.push(...own.filter((item) => hidden.length === 0 || 'body' in item).map(stored))
-    }
-    return operations
-  }
-
-  /** Frees the room of what was deleted among the entries (after, end] and their checkpoints. */
-  async compact(after: number, end: number): Promise<void> {
-    for (const keyOf of [logKey, noteKey]) await this.#db.compact?.(keyOf(after), keyOf(end))
-  }
-
-  /** The size of the entries (after, end], if none is missing and all hidden ones are folded. */
-  async foldedBytes(after: number, end: number): Promise<number | undefined> {
-    let [at, bytes] = [after, 0]
-    for await (const span of this.spans(after, end)) {
-      if ('leaf' in span) return undefined
-      at += 'root' in span ? span.count : 1
-      bytes += 'root' in span ? span.root.length : bytesOf(span)
-    }
-    return at === end ? bytes : undefined
-  }
-
-  /** Entries (after, end] in order, with subtrees in place of folded ones, up to the first that is missing. */
-  async *spans(after: number, end: number): AsyncGenerator<LogItem | Subtree, void, undefined> {
-    let at = after
-    let fold: Subtree[] = []
-    const foldedUpTo = async (limit: number): Promise<Subtree[]> => {
-      const found: Subtree[] = []
-      while (at < limit) {
-        if (fold[0] === undefined || tileOf(fold[0].start) !== tileOf(at)) fold = await this.#fold(at)
-        const subtree = fold.find(({ start, count }) => start === at && start + count <= limit)
-        if (!subtree) break
-        found.push(subtree)
-        at += subtree.count
-      }
-      return found
-    }
-    for await (const item of this.intact(after, end)) {
-      if (item.number - 1 > at) yield* await foldedUpTo(item.number - 1)
-      if (item.number !== ++at) return
-      yield item
-    }
-    yield* await foldedUpTo(end)
-  }
-
-  /** The subtrees of the tile that has this position, as far as LevelDB can be read. */
-  #fold(position: number): Promise<Subtree[]> {
-    return readFold(this.#db, tileOf(position)).catch((error: unknown) => {
-      if (isDamage(error)) return []
-      throw error
-    })
-  }
-
-  async #isFolded(position: number): Promise<boolean> {
-    return (await this.#fold(position)).some(({ start, count }) => start <= position && position < start + count)
-  }
-
-  /** Entries (after, end] in order, up to the first one that is damaged or lost. Throws `missing` at one that is folded. */
+  /** Entries (after, end] in order, up to the first one that is damaged or lost. */
   async *items(after: number, end: number): AsyncGenerator<{ item: LogItem }, void, undefined> {
     let number = after
     for await (const item of this.intact(after, end)) {
-      if (item.number !== number + 1) break
-      number++
+      if (item.number !== ++number) return
       yield { item }
     }
-    if (number < end && (await this.#isFolded(number)))
-      throw new RegistryError('missing', 'This node keeps only a part of the old entries of the log')
   }
 
   /** Entries (after, end], undefined for each that is damaged or lost. If they are large, only the first ones. */
@@ -180,10 +104,7 @@ export class LogStore {
 
   /** Replaces entries by others with the same leaf hash, which may add or omit the body. Throws `corrupt` for any other entry. */
   async exchange(items: LogItem[]): Promise<void> {
-    // A fold must not stand in for an entry that this node may see now.
-    const operations = [...new Set(items.map(({ number }) => tileOf(number - 1)))].map((tile) =>
-      foldOperation(tile, []),
-    )
+    const operations: DatabaseOperation[] = []
     for (const item of items) {
       const held = await this.entry(item.number)
       if (!held || Buffer.compare(leafOf(held), leafOf(item)) !== 0)
@@ -195,7 +116,7 @@ export class LogStore {
 
   /**
    * Entries after a number, up to a checkpoint that this node verified. If they are large, the result ends at an earlier checkpoint.
-   * Returns undefined if there is nothing newer, or an entry is damaged or folded.
+   * Returns undefined if there is nothing newer or an entry is damaged.
    */
   async tail(after: number, limit: number): Promise<Tail | undefined> {
     try {
@@ -218,14 +139,14 @@ export class LogStore {
     return text === undefined ? undefined : readNote(key, text)?.note
   }
 
-  /** The leaves of entries (after, end]. Throws `unavailable` if one is missing or damaged, or if these entries end within a subtree. */
-  async leaves(after: number, end: number): Promise<LogLeaves> {
-    const subtrees: Subtree[] = []
-    for await (const span of this.spans(after, end)) subtrees.push(subtreeOf(span))
-    if (subtrees.length === end - after) return Buffer.concat(subtrees.map(({ root }) => root))
-    const reached = subtrees.reduce((sum, { count }) => sum + count, after)
-    if (reached === end) return new SparseTree(subtrees)
-    if (await this.#isFolded(reached)) throw hashNotHeld()
+  /** Packed leaf hashes of entries (after, end]. Throws `unavailable` if one is missing or damaged. */
+  async leaves(after: number, end: number): Promise<Uint8Array> {
+    const leaves: Uint8Array[] = []
+    for await (const [key, bytes] of this.#iterate(after, end)) {
+      const item = decode(key, bytes)
+      if (item?.number === after + leaves.length + 1) leaves.push(leafOf(item))
+    }
+    if (leaves.length === end - after) return Buffer.concat(leaves)
     const sentence = 'This node has not fetched all of the log yet, or an entry is damaged here; ask another node'
     throw new RegistryError('unavailable', sentence, { retryAfter: 60 })
   }
@@ -234,7 +155,7 @@ export class LogStore {
   async beyond(number: number): Promise<{ items: LogItem[]; notes: string[]; operations: DatabaseOperation[] }> {
     const items: LogItem[] = []
     const notes: string[] = []
-    const operations = await unfoldBeyond(this.#db, number)
+    const operations: DatabaseOperation[] = []
     for await (const [key, bytes] of this.#iterate(number)) {
       const item = decode(key, bytes)
       if (item) items.push(item)
@@ -250,7 +171,6 @@ export class LogStore {
 
   /** Deletes the entries and checkpoints beyond a number, without holding them in memory. This is not atomic. */
   async truncate(number: number): Promise<void> {
-    await this.#db.batch(await unfoldBeyond(this.#db, number))
     await this.#db.clear({ gt: noteKey(number), lt: 'note\u0001' })
     await this.#db.clear({ gt: logKey(number), lt: 'log\u0001' })
   }
@@ -279,10 +199,6 @@ export class LogStore {
       return readNote(key, text)
     return undefined
   }
-}
-
-export function subtreeOf(span: LogItem | Subtree): Subtree {
-  return 'root' in span ? span : { start: span.number - 1, count: 1, root: leafOf(span) }
 }
 
 function readNote(key: string, text: string): StoredNote | undefined {

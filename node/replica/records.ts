@@ -284,11 +284,11 @@ export class Records {
   }
 
   /**
-   * Rewrites a part of the stored log. The position is written again with them, so that the keys of all such batches overlap and LevelDB
+   * Stores entries that were missing. The position is written again with them, so that the keys of all such batches overlap and LevelDB
    * merges them into small tables. Otherwise each write buffer would stay one large table, and be mapped as a whole (level-database.ts).
    */
-  restore(operations: readonly DatabaseOperation[]): Promise<void> {
-    return this.#write([...operations, positionOperation(this.#stand)], true)
+  restore(items: readonly LogItem[], notes: readonly StoredNote[]): Promise<void> {
+    return this.#write([...this.#log.operations(items, notes), positionOperation(this.#stand)], true)
   }
 
   #write(operations: DatabaseOperation[], sync: boolean): Promise<void> {

@@ -26,13 +26,12 @@ import type { MetadataState } from '../../protocol/stores/metadata/state.js'
 import type { ProvableLog } from '../../protocol/stores/proofs/prover.js'
 import type { RangeLog } from '../../protocol/stores/proofs/ranges.js'
 import { stalenessBound } from '../../protocol/stores/snapshots/snapshot.js'
-import type { DatabaseOperation } from '../disk/disk.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
 import type { GivenRows } from './given-rows.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
-import type { LogStore, StoredNote, Tail } from './log-store.js'
+import type { StoredNote, Tail } from './log-store.js'
 import { LogTrust, type LogTrustOptions, type VerifiedNote } from './log-trust.js'
 import { type BaselineStart, Records, type RepositoryRows } from './records.js'
 import type { StoppedRepositories } from './stopped.js'
@@ -274,39 +273,17 @@ export class Replica {
    * checkpoints in the fetched history, a rescue would have to take all of it as one page.
    */
   repair(range: ProvedRange, epoch: number, within?: string): Promise<void> {
-    return this.#rewrite(range.items, epoch, async (log) => {
-      const inner = this.#trust.readAny(within)
-      if (inner?.checkpoint.epoch !== epoch) return log.operations(range.items, [])
-      const roots = rootsOf(Frontier.of(range.start, range.before), range.leaves, [inner.checkpoint])
-      return log.operations(range.items, await this.#kept(inner, roots))
-    })
-  }
-
-  /** Stores consecutive entries of the log, of which the hidden ones are folded (folds.ts). They must be proved, or read here. */
-  fold(items: readonly LogItem[], epoch: number): Promise<void> {
-    return this.#rewrite(items, epoch, (log) => log.foldOperations(items))
-  }
-
-  #rewrite(
-    items: readonly LogItem[],
-    epoch: number,
-    operations: (log: LogStore) => Promise<DatabaseOperation[]>,
-  ): Promise<void> {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
-      if (epoch !== this.head.epoch || (items.at(-1)?.number ?? 0) > this.head.number) return
-      await this.#records.restore(await operations(this.#records.log))
+      if (epoch !== this.head.epoch || range.end > this.head.number) return
+      const inner = this.#trust.readAny(within)
+      const rootsAt = ({ checkpoint }: VerifiedNote) =>
+        rootsOf(Frontier.of(range.start, range.before), range.leaves, [checkpoint])
+      await this.#records.restore(
+        range.items,
+        inner?.checkpoint.epoch === epoch ? await this.#kept(inner, rootsAt(inner)) : [],
+      )
     })
-  }
-
-  /** Frees the room of the hashes that were folded among the entries [start, end). */
-  compact(start: number, end: number): Promise<void> {
-    return this.#records.log.compact(start, end)
-  }
-
-  /** The size of the entries [start, end), if none is missing and all hidden ones are folded. */
-  foldedBytes(start: number, end: number): Promise<number | undefined> {
-    return this.#records.log.foldedBytes(start, end)
   }
 
   /** True if the stored log is known to begin with the log of this checkpoint. False also if the hashes for that are not here. */

@@ -2,10 +2,9 @@
 
 import { archiveReader } from '../../formats/contents.js'
 import { formats } from '../../formats/index.js'
-import { HASH_NOT_HELD } from '../../protocol/contract/log/sparse-tree.js'
 import { parsePath } from '../../protocol/http/path.js'
 import type { Reply } from '../../protocol/http/reply.js'
-import { type HttpRequest, isRead } from '../../protocol/http/request.js'
+import type { HttpRequest } from '../../protocol/http/request.js'
 import type { AppHandler } from '../../protocol/process/app/app.js'
 import type { Gate } from '../../protocol/registry/access/gate.js'
 import type { KnownAdvisories } from '../../protocol/registry/advisories/known.js'
@@ -23,7 +22,6 @@ import { readEndpoints } from '../../protocol/rest/api/reads.js'
 import type { FindFiles } from '../../protocol/rest/api/search.js'
 import { type Api, serveApi } from '../../protocol/rest/api/serve.js'
 import { foreignInterfaces } from '../../protocol/rest/foreign-interfaces.js'
-import { RegistryError } from '../../protocol/runtime/errors.js'
 import type { Blobs } from '../../protocol/stores/blobs/store.js'
 import type { Prover } from '../../protocol/stores/proofs/prover.js'
 import { RIGHTS_ONLY } from '../outdated/gaps.js'
@@ -90,14 +88,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
     const credentials = request.headers.get('authorization')
     const principal = credentials === undefined ? gate.anonymous : await gate.authenticate(credentials, request.remote)
     if ((principal !== gate.anonymous || parts.anonymous) && isForPrimary(request)) return forwarding(request)
-    try {
-      return await (api(request, principal) ?? forwarding(request))
-    } catch (error) {
-      // The caller verifies a proof, so it does not matter who has made it.
-      const isFolded = error instanceof RegistryError && error.code === HASH_NOT_HELD
-      if (isFolded && isRead(request)) return forwarding(request)
-      throw error
-    }
+    return api(request, principal) ?? forwarding(request)
   }
   const answer = async (request: HttpRequest): Promise<Reply> => {
     if (!outdated.hasGaps) return answerHere(request)

@@ -147,17 +147,16 @@ export class Frontier {
     return grown
   }
 
-  /** `count`: for the root of a complete subtree, its number of leaves, which must divide the size of this tree. */
-  append(leaf: Uint8Array, count = 1): void {
+  append(leaf: Uint8Array): void {
     if (leaf.length !== HASH_BYTES) throw new RegistryError('invalid', 'A leaf hash has 32 bytes')
     let node = leaf
-    for (let full = this.#size / count; full % 2 === 1; full = Math.floor(full / 2)) {
+    for (let full = this.#size; full % 2 === 1; full = Math.floor(full / 2)) {
       const left = this.#edge.pop()
       if (left) node = nodeHash(left, node)
     }
     // Copies the leaf, because the caller may reuse its buffer.
     this.#edge.push(node === leaf ? Uint8Array.from(leaf) : node)
-    this.#size += count
+    this.#size++
   }
 
   /** Whether this tree continues the tree with the given edge (smallest subtree first). */

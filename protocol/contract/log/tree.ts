@@ -5,13 +5,9 @@
 import { LRUCache } from 'lru-cache'
 import { consistencyProof } from './consistency.js'
 import { countOf, HASH_BYTES, MerkleTree, pieceLevel, rootOf } from './merkle.js'
-import { SparseTree } from './sparse-tree.js'
 
-/** Packed leaf hashes, or a tree over them if some are not known one by one. */
-export type LogLeaves = Uint8Array | SparseTree
-
-/** Returns the leaves of entries [start, end), counted from 0. */
-export type ReadLeaves = (start: number, end: number) => Promise<LogLeaves>
+/** Returns the packed leaf hashes of entries [start, end), counted from 0. */
+export type ReadLeaves = (start: number, end: number) => Promise<Uint8Array>
 
 /** Returns the packed roots of the tiles [start, end), or of the first of them, as far as they are stored. */
 export type ReadTileRoots = (start: number, end: number) => Promise<Uint8Array>
@@ -30,7 +26,7 @@ export class LogTree {
   #roots: Uint8Array = new Uint8Array(0)
   #growing: Promise<void> = Promise.resolve()
   #upper: { length: number; tree: MerkleTree } | undefined
-  readonly #tiles = new LRUCache<string, Promise<MerkleTree | SparseTree>>({ max: TILES })
+  readonly #tiles = new LRUCache<string, Promise<MerkleTree>>({ max: TILES })
 
   /** Without `readRoots`, the first proof reads the whole log. */
   constructor(read: ReadLeaves, readRoots?: ReadTileRoots) {
@@ -55,11 +51,11 @@ export class LogTree {
   }
 
   /** Caches tiles, because proofs requested together are often for neighbouring entries. */
-  #tile(start: number, end: number): Promise<MerkleTree | SparseTree> {
+  #tile(start: number, end: number): Promise<MerkleTree> {
     const key = `${start}-${end}`
     const known = this.#tiles.get(key)
     if (known) return known
-    const tile = this.#read(start, end).then(treeOf)
+    const tile = this.#read(start, end).then((leaves) => new MerkleTree(leaves))
     this.#tiles.set(key, tile)
     tile.catch(() => this.#tiles.delete(key))
     return tile
@@ -70,7 +66,7 @@ export class LogTree {
     if (this.#upper?.length === length) return this.#upper.tree
     const full = Math.floor(length / TILE)
     await this.#grow(full)
-    const open = length % TILE === 0 ? [] : [await this.#range(full * TILE, length)]
+    const open = length % TILE === 0 ? [] : [rootOf(await this.#read(full * TILE, length))]
     const tree = new MerkleTree(Buffer.concat([this.#roots.subarray(0, full * HASH_BYTES), ...open]))
     this.#upper = { length, tree }
     return tree
@@ -93,11 +89,11 @@ export class LogTree {
 
   /** Root of a subtree of the log. A subtree larger than a tile begins at a tile. */
   async #range(start: number, end: number): Promise<Uint8Array> {
-    if (end - start <= TILE) return treeOf(await this.#read(start, end)).root
+    if (end - start <= TILE) return rootOf(await this.#read(start, end))
     const full = Math.floor(end / TILE)
     await this.#grow(full)
     const roots = this.#roots.subarray((start / TILE) * HASH_BYTES, full * HASH_BYTES)
-    return rootOf(end % TILE === 0 ? roots : Buffer.concat([roots, await this.#range(full * TILE, end)]))
+    return rootOf(end % TILE === 0 ? roots : Buffer.concat([roots, rootOf(await this.#read(full * TILE, end))]))
   }
 
   /** Runs one extension at a time. Callers that wait find most of the work done. */
@@ -117,16 +113,8 @@ export class LogTree {
   }
 }
 
-/** The roots of `count` tiles, from their leaves. */
-export function tileRoots(leaves: LogLeaves, count: number): Uint8Array[] {
+/** The roots of `count` tiles, from their packed leaves. */
+export function tileRoots(leaves: Uint8Array, count: number): Uint8Array[] {
   const bytes = TILE * HASH_BYTES
-  return Array.from({ length: count }, (_, i) =>
-    leaves instanceof SparseTree
-      ? leaves.rootOf(i * TILE, (i + 1) * TILE)
-      : rootOf(leaves.subarray(i * bytes, (i + 1) * bytes)),
-  )
-}
-
-function treeOf(leaves: LogLeaves): MerkleTree | SparseTree {
-  return leaves instanceof SparseTree ? leaves : new MerkleTree(leaves)
+  return Array.from({ length: count }, (_, i) => rootOf(leaves.subarray(i * bytes, (i + 1) * bytes)))
 }
