@@ -38,7 +38,7 @@ export async function repairLog(
     const end = rangeEnd(start, log)
     const held = await replica.entries(start, end)
     const fetched = held.includes(undefined) ? await ranges.fetch(log, start, end, signal) : []
-    for (const { range } of fetched) await replica.repair(range, epoch)
+    for (const { range, note } of fetched) await replica.repair(range, epoch, note)
     // Large entries are read and fetched a few at a time.
     const checked = held.slice(0, (fetched.at(-1)?.range.end ?? end) - start)
     for (const item of checked)

@@ -115,12 +115,12 @@ export class LogStore {
   }
 
   /**
-   * Entries after a number, up to a checkpoint that this node verified, or up to `last` if that comes first. If they are large, the result
-   * ends at an earlier checkpoint. Returns undefined if there is nothing newer or an entry is damaged.
+   * Entries after a number, up to a checkpoint that this node verified. If they are large, the result ends at an earlier checkpoint.
+   * Returns undefined if there is nothing newer or an entry is damaged.
    */
-  async tail(after: number, limit: number, last?: StoredNote): Promise<Tail | undefined> {
+  async tail(after: number, limit: number): Promise<Tail | undefined> {
     try {
-      return await this.#tail(after, limit, last)
+      return await this.#tail(after, limit)
     } catch (error) {
       if (isDamage(error)) return undefined
       throw error
@@ -175,10 +175,9 @@ export class LogStore {
     await this.#db.clear({ gt: logKey(number), lt: 'log\u0001' })
   }
 
-  async #tail(after: number, limit: number, last?: StoredNote): Promise<Tail | undefined> {
-    const found = await this.#checkpoint(after, limit)
-    const end = last && (!found || found.number > last.number) ? last : found
-    if (!end || end.number <= after) return undefined
+  async #tail(after: number, limit: number): Promise<Tail | undefined> {
+    const end = await this.checkpoint(after, limit)
+    if (!end) return undefined
     const items: LogItem[] = []
     let size = 0
     for await (const [key, bytes] of this.#iterate(after, end.number)) {
@@ -193,7 +192,7 @@ export class LogStore {
   }
 
   /** The last checkpoint within the limit, or the first one beyond it. */
-  async #checkpoint(after: number, limit: number): Promise<StoredNote | undefined> {
+  async checkpoint(after: number, limit: number): Promise<StoredNote | undefined> {
     const within = { gt: noteKey(after), lte: noteKey(after + limit), reverse: true, limit: 1 }
     for await (const [key, text] of this.#db.iterator(within)) return readNote(key, text)
     for await (const [key, text] of this.#db.iterator({ gt: noteKey(after + limit), lt: 'note\u0001', limit: 1 }))

@@ -10,7 +10,7 @@ import type { Contradiction } from '../../protocol/contract/log/contradiction.js
 import { type LogItem, leafOf } from '../../protocol/contract/log/entry.js'
 import { wholeLength } from '../../protocol/contract/log/groups.js'
 import type { LogKeys } from '../../protocol/contract/log/keys.js'
-import type { Frontier } from '../../protocol/contract/log/merkle.js'
+import { Frontier } from '../../protocol/contract/log/merkle.js'
 import type { ProvedRange } from '../../protocol/contract/log/range.js'
 import { realMs } from '../../protocol/contract/log/signed-time.js'
 import type { Position } from '../../protocol/contract/records/changes.js'
@@ -28,12 +28,12 @@ import type { RangeLog } from '../../protocol/stores/proofs/ranges.js'
 import { stalenessBound } from '../../protocol/stores/snapshots/snapshot.js'
 import { isRefusal } from '../disk/disk-refusal.js'
 import { machineDisk } from '../disk/machine-disk.js'
+import type { GivenRows } from './given-rows.js'
 import type { SignedCheckpoint } from './highest.js'
 import { LateFiles } from './late-files.js'
 import type { StoredNote, Tail } from './log-store.js'
 import { LogTrust, type LogTrustOptions, type VerifiedNote } from './log-trust.js'
 import { type BaselineStart, Records, type RepositoryRows } from './records.js'
-import type { GivenRows } from './rows-in-memory.js'
 import type { StoppedRepositories } from './stopped.js'
 
 /** The result of a batch. `behind`: entries are missing and must be fetched, which is impossible while the disk accepts no writes. */
@@ -268,13 +268,28 @@ export class Replica {
     })
   }
 
-  /** Restores entries that were damaged or lost here. They must be of the epoch that is stored. */
-  repair(range: ProvedRange, epoch: number): Promise<void> {
+  /**
+   * Restores entries that were damaged or lost here. They must be of the epoch that is stored. `within`: as for `extend`. Without
+   * checkpoints in the fetched history, a rescue would have to take all of it as one page.
+   */
+  repair(range: ProvedRange, epoch: number, within?: string): Promise<void> {
     return this.#turn.run(async () => {
       // Entries that were taken back meanwhile are not restored.
       if (epoch !== this.head.epoch || range.end > this.head.number) return
-      await this.#records.restore(range.items)
+      const inner = this.#trust.readAny(within)
+      const rootsAt = ({ checkpoint }: VerifiedNote) =>
+        rootsOf(Frontier.of(range.start, range.before), range.leaves, [checkpoint])
+      await this.#records.restore(
+        range.items,
+        inner?.checkpoint.epoch === epoch ? await this.#kept(inner, rootsAt(inner)) : [],
+      )
     })
+  }
+
+  /** True if the stored log is known to begin with the log of this checkpoint. False also if the hashes for that are not here. */
+  async beginsWith({ epoch, number, root }: Checkpoint): Promise<boolean> {
+    const own = epoch === this.head.epoch ? await this.#records.rootAt(number) : undefined
+    return own !== undefined && Buffer.compare(own, root) === 0
   }
 
   /** Root of the log that is stored. */

@@ -128,6 +128,11 @@ export class Frontier {
     return frontier
   }
 
+  /** `edge`: smallest subtree first, as in a proof. */
+  static of(size: number, edge: readonly Uint8Array[]): Frontier {
+    return Frontier.fromJSON({ size, edge: edge.map(hexOf).reverse() })
+  }
+
   /** Number of leaves. */
   get size(): number {
     return this.#size
