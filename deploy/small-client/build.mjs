@@ -13,7 +13,7 @@ const NAME = 'Cairn-Client'
 const ENTRY = 'dist/deploy/cairn.js'
 
 /** Where a command imports one of these on demand, it gets a module that throws. */
-const SERVERS = /^(?:primary\/|node\/|admin\/|deploy\/up[./])/
+const SERVERS = /^(?:primary\/|node\/|admin\/|deploy\/(?:up[./]|worker))/
 /** These read files for `cairn apply` and `cairn audit verify`, and start nothing. */
 const SHARED = /^primary\/(?:integrations\/configuration\/(?:document|files)|people\/accounts\/audit-chain)\.js$/
 /** Commands import these at once, but only to run a server. Each of their functions throws. */

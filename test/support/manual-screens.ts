@@ -17,7 +17,7 @@ import { formatComparison, formatContents } from './manual-formats.js'
 /** The title of each list of settings, and the parts that have these settings. */
 const PARTS = {
   'Primary and nodes': /primary node/,
-  Primary: /primary$/,
+  Primary: /primary( worker)?$/,
   Node: /^(up )?node$/,
   'Client commands': /^client/,
 }
