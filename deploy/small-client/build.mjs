@@ -65,7 +65,7 @@ function withoutServers(root) {
   return {
     name: 'without-servers',
     setup: ({ onResolve, onLoad }) => {
-      onResolve({ filter: /^\..*\/(?:primary\/|node\/|admin\/|up[./])/ }, ({ kind, path, resolveDir }) => {
+      onResolve({ filter: /^\..*\/(?:primary\/|node\/|admin\/|up[./]|workers\.)/ }, ({ kind, path, resolveDir }) => {
         const target = relative(root, resolve(resolveDir, path)).replaceAll(sep, '/')
         const isServer = kind === 'dynamic-import' && SERVERS.test(target) && !SHARED.test(target)
         return isServer ? { path: 'servers', namespace: 'stub' } : undefined
