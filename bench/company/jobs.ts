@@ -5,10 +5,13 @@
  * The time of a backup includes the tables, which are larger than the company's files, above all after the part `reads` has added its long
  * tail.
  *
- * The p99 misses its aim. A read takes less than a millisecond, and waits for work that is not sliced: a publish, a change of 50 steps with
- * which retention removes versions, and the followers of that change. The raw figures show the share of the publishes. The longest waits
- * come from retention, whose rule here is new for an image with thousands of tags. A package is judged as a whole, so all its versions are
- * sorted in one step, and V8 pauses for up to a tenth of a second while it moves their records.
+ * The p99 misses its limit. A profile of the primary on a 2 GHz Xeon shows almost none of the jobs' work on the thread that serves. Its long
+ * stretches are ordinary replies, mostly within calls to the system, so the thread probably waits for a core: Postgres works for the jobs
+ * at the usual priority, and the node and the clients share the two cores as well. The new retention rule is also a change of the
+ * configuration, after which no reply is repeated until it was made again. The publishes alone take the p99 to about 10 ms.
+ *
+ * The ratio says little while the reads "without" are disturbed, too. They begin right after a warm-up, and the profile shows a long
+ * garbage collection and the writing of download counts in their first seconds. The raw figures show whether that happened.
  */
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
