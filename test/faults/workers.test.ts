@@ -143,7 +143,7 @@ describe('the primary and its own worker', () => {
     await assertRetained(fleet, database.pool, 'memory', id)
   })
 
-  it('a version whose reading has ended two workers is a gap, and the next one is read', async () => {
+  it('a version whose reading keeps ending workers is a gap, and the next one is read', async () => {
     const { pool } = database
     await restart({ readImages: true })
     await fleet.api('POST', '/api/v1/repositories', { key: 'archives', format: 'generic' })
@@ -156,13 +156,15 @@ describe('the primary and its own worker', () => {
       await putArchive(fleet, 'archives/poison.tar', 'poison')
       const waiting = `select pid from pg_stat_activity where wait_event_type = 'Lock' and datname = current_database() and pid <> all($1)`
       const seen: number[] = []
-      while (seen.length < 2) {
-        await until(async () => (await pool.query(waiting, [seen])).rows.some(({ pid }) => seen.push(pid)))
-        process.kill((await workerOf(fleet.primary.pid)) ?? assert.fail('There is no worker'), 'SIGKILL')
-      }
-      await until(
-        async () => (await pool.query(`select from unread_image where gaps like '%Workers ended%'`)).rowCount === 1,
-      )
+      await until(async () => {
+        const [{ pid } = { pid: undefined }] = (await pool.query(waiting, [seen])).rows
+        if (pid !== undefined) {
+          seen.push(pid)
+          process.kill((await workerOf(fleet.primary.pid)) ?? assert.fail('There is no worker'), 'SIGKILL')
+        }
+        return (await pool.query(`select from unread_image where gaps like '%Workers ended%'`)).rowCount === 1
+      })
+      assert.equal(seen.length, 3, 'it was read once among the small packages, and twice by itself')
     } finally {
       holder.release(true)
     }
