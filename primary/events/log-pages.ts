@@ -26,7 +26,7 @@ export interface PageOfChanges {
 
 export interface PageReader {
   readonly signal: AbortSignal
-  /** Is told the last change that it has taken in. */
+  /** Called with the number of the last change that the reader has taken in. */
   isAt(number: number): void
 }
 

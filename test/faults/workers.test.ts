@@ -259,7 +259,7 @@ describe('a further worker', s3Missing, () => {
     assert.ok(reads() > readsBefore)
   })
 
-  it('is replaced when its process dies, and the job is repeated', async () => {
+  it('a further worker is replaced when its process dies, and the job is repeated', async () => {
     await withOldVersions(fleet, 'died')
     const id = await whileRetentionWaits(fleet, database.pool, 'died', async ({ backend }) => {
       await assertIsFurther(backend)

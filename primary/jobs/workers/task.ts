@@ -20,7 +20,7 @@ import type { Answers, Remote } from './channel.js'
 export interface WorkerParts {
   /** Its connections end when the worker is superseded. */
   pool: pg.Pool
-  /** As new as the primary's records were when the task began, and as any row that was looked up since. */
+  /** These records are as new as the primary's were when the task began, and as any row that was looked up since. */
   metadata: MetadataState
   blobs: Blobs
   declared: DeclaredState

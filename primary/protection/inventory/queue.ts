@@ -1,5 +1,5 @@
 /**
- * Has workers read the queued versions: small packages together (small-versions.ts), and the rest one at a time (reading-task.ts). An image
+ * Workers read the queued versions: small packages together (small-versions.ts), and the rest one at a time (reading-task.ts). An image
  * waits until its own repository has all its layers: a manifest can name any digest, also that of somebody else's layer.
  */
 import { setTimeout } from 'node:timers/promises'

@@ -116,7 +116,7 @@ export function rankMistyped(name: string, plain: string): number | undefined {
   const letters = plainName(name)
   if (most === 0 || letters.length < plain.length - most) return undefined
   // The distances between the first letters of the text and what ends at the current letter of the name (Sellers' algorithm).
-  // Those beyond `reach` are too large to matter, and are not worked out (Ukkonen's cut-off).
+  // Distances beyond `reach` are too large to matter, and are not worked out (Ukkonen's cut-off).
   const distances: number[] = []
   for (let i = 0; i <= most; i++) distances.push(i)
   let reach = most

@@ -21,9 +21,9 @@ interface SearchedParts {
 export class SearchedRepositories {
   /** Local and remote repositories. */
   readonly records: readonly RepositoryRecord[]
-  /** Those in which the principal is shown the catalogue's lines as they are, or none. By scope. */
+  /** The repositories in which the principal is shown the catalogue's lines as they are, or none. By scope. */
   readonly plain = new Map<string, RepositoryRecord>()
-  /** Those with other lines, too: packages are described again from the versions that may be seen, or an upstream's index lists more. */
+  /** The repositories with other lines, too: packages are described again from the versions that may be seen, or an upstream's index lists more. */
   readonly others: RepositoryRecord[] = []
   /** Whether some are too old to be served, which changes with time and not with the configuration. */
   readonly hasStale: boolean = false

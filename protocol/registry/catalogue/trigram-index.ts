@@ -23,7 +23,7 @@ export const TRIGRAM = 3
 export class TrigramIndex {
   /** The signatures of `CHUNK_LINES` slots each, by bit and then by slot. */
   readonly #chunks: Int32Array[] = []
-  /** By slot. */
+  /** The line in each slot. */
   readonly #lines: (IndexedLine | undefined)[] = []
   readonly #free: number[] = []
   /** The slots of each block. */
