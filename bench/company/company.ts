@@ -5,6 +5,7 @@
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { openEmbedded } from '../../primary/database/postgres/embedded.js'
 import { BEHIND } from '../../primary/protection/who-uses/gaps.js'
 import type { Context, Row } from '../bench.js'
 import { type Cairn, resumeCairn, startCairn } from '../rig/cairn.js'
@@ -40,7 +41,15 @@ interface GeneratedCompany {
   password: string
 }
 
-const CATCH_UP_MS = 3_600_000
+const CATCH_UP_MS = 4 * 3_600_000
+/** Data that can be generated again need not survive a power cut. No measurement has these settings. */
+const WHILE_GENERATING = {
+  fsync: 'off',
+  full_page_writes: 'off',
+  wal_compression: 'off',
+  shared_buffers: '3GB',
+  max_wal_size: '4GB',
+}
 
 /** A directory that holds a company already keeps the sizes that it was generated with. */
 export async function openCompany(context: Context, dir: string, sizes: CompanySizes): Promise<Company> {
@@ -103,11 +112,15 @@ async function generate({ rig, say }: Context, dir: string, sizes: CompanySizes)
   await empty.process.stop()
   say(`generating ${sizes.versions.toLocaleString('en-US')} versions`)
   const plan = planCompany(sizes)
+  // The writer and the primary each adopt the server that is running, and stop it.
+  const startPostgres = () => openEmbedded(join(empty.dir, 'primary', 'postgres'), { settings: WHILE_GENERATING })
+  await startPostgres()
   await writeInto(join(empty.dir, 'primary'), async (writer) => {
     await writer.configure(fleetSteps(plan))
     await writer.publish(history(plan))
   })
   say('letting the primary sign and follow the log')
+  await startPostgres()
   const primary = await resumeCairn(rig, { nodes: 0, env: {}, dir: empty.dir, password: empty.password })
   await untilCaughtUp(primary)
   await primary.process.stop()

@@ -46,6 +46,8 @@ export interface EmbeddedOptions {
   binaries?: PostgresBinaries
   /** Listen on this TCP port of the loopback address instead of a socket. */
   port?: number
+  /** Replaces some of server-settings.ts, unless the server is running already. */
+  settings?: Readonly<Record<string, string>>
   /** Longest time for a start, recovery after a crash included. */
   deadlineMs?: number
   signal?: AbortSignal
@@ -128,7 +130,8 @@ class Server {
     for (;;) {
       const log = await this.#openLog()
       try {
-        const command = this.#launcher.command(this.#postgres, ['-D', this.#data, ...serverSettings(endpoint)])
+        const settings = serverSettings(endpoint, this.#options.settings)
+        const command = this.#launcher.command(this.#postgres, ['-D', this.#data, ...settings])
         const child = spawn(command.file, command.args, {
           ...userOptions(command),
           cwd: '/',

@@ -28,7 +28,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
   log_statement: 'none',
 }
 
-export function serverSettings(endpoint: PostgresEndpoint): string[] {
+export function serverSettings(endpoint: PostgresEndpoint, overrides: Readonly<Record<string, string>> = {}): string[] {
   const where: Record<string, string> =
     'port' in endpoint
       ? { listen_addresses: '127.0.0.1', port: String(endpoint.port), unix_socket_directories: '' }
@@ -38,5 +38,5 @@ export function serverSettings(endpoint: PostgresEndpoint): string[] {
           unix_socket_directories: endpoint.socketDir,
           unix_socket_permissions: '0700',
         }
-  return Object.entries({ ...SETTINGS, ...where }).flatMap(([name, value]) => ['-c', `${name}=${value}`])
+  return Object.entries({ ...SETTINGS, ...overrides, ...where }).flatMap(([name, value]) => ['-c', `${name}=${value}`])
 }
