@@ -55,7 +55,8 @@ async function runAndPublish(circumstances: string, options: RunOptions): Promis
   }
   const all = [...earlier, ...(await runBenches(left, { ...options, onResult }))]
   const results = regularBenches.flatMap(({ name }) => all.filter(({ bench }) => bench === name))
-  if (!options.signal.aborted) await writeFile(join(ROOT, 'bench', 'results.txt'), wholeRun(circumstances, results))
+  const file = join(ROOT, 'bench', 'results.txt')
+  if (!options.signal.aborted) await writeFile(file, wholeRun(circumstances, results, await readFile(file, 'utf8')))
   return results
 }
 

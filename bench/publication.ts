@@ -1,6 +1,7 @@
 /**
- * The published results. results.txt is one run of the regular benches at one commit. It is always written whole, so that no figure in it
- * is older than another, and no bad one can be left out. long-results.txt has the benches that take hours, each with its own commit.
+ * The published results. results.txt begins with one run of the regular benches at one commit. That part is always written whole, so that
+ * no figure in it is older than another, and no bad one can be left out. Its last part, and long-results.txt, have the benches that take
+ * hours, each with its own commit.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -8,24 +9,34 @@ import { type Row, verdict } from './bench.js'
 import { columns, measured, type Reported, required } from './report.js'
 import { summaryOf } from './summary.js'
 
-/** The text of results.txt. `circumstances`: the commit and the machine. */
-export function wholeRun(circumstances: string, results: readonly Reported[]): string {
-  const head = `One run of the regular benches: ${circumstances}.\nREADME.md has the methods, and long-results.txt the benches that take hours.`
+/** The heading of the last part of results.txt. */
+const LARGE_REGISTRY = 'A LARGE REGISTRY'
+
+/** The text of results.txt. `circumstances`: the commit and the machine. `before`: the earlier text, whose last part stays. */
+export function wholeRun(circumstances: string, results: readonly Reported[], before = ''): string {
+  const head = `One run of the regular benches: ${circumstances}.\nREADME.md has the methods. The end of this file, and long-results.txt, have the benches that take hours.`
   const paragraphs = results.flatMap((result) =>
     result.failed === undefined
       ? [...sectionsOf(result)].map(([name, rows]) => `${name}\n${linesOf(rows)}`)
       : [`${result.bench}\n  failed: ${result.failed}`],
   )
-  return `${[head, summaryOf(results), 'ALL FIGURES', ...paragraphs].join('\n\n')}\n`
+  return `${[head, summaryOf(results), 'ALL FIGURES', ...paragraphs].join('\n\n')}\n${splitAtLastPart(before)?.last ?? ''}`
+}
+
+function splitAtLastPart(text: string): { first: string; last: string } | undefined {
+  const at = text.indexOf(`\n${LARGE_REGISTRY}\n`)
+  return at < 0 ? undefined : { first: text.slice(0, at), last: text.slice(at) }
 }
 
 /**
  * A file such as long-results.txt, with the results of this run in place of older ones. Each bench, or section of one, has a paragraph that
- * names the commit and the machine. A run that had to skip a row replaces no paragraph, since that row's figure would vanish.
+ * names the commit and the machine. A run that had to skip a row replaces no paragraph, since that row's figure would vanish. In
+ * results.txt, only the last part changes.
  */
 export function published(before: string, circumstances: string, results: readonly Reported[]): string {
+  const { first = '', last = before } = splitAtLastPart(before) ?? {}
   const paragraphs = new Map(
-    before
+    last
       .split('\n\n')
       .filter((text) => text.trim() !== '')
       .map((text) => [text.split(':')[0] ?? '', text.trimEnd()]),
@@ -36,7 +47,7 @@ export function published(before: string, circumstances: string, results: readon
       if (found.length === result.rows.length || !paragraphs.has(name))
         paragraphs.set(name, `${name}: ${circumstances}\n${linesOf(rows)}`)
   }
-  return `${[...paragraphs.values()].join('\n\n')}\n`
+  return `${first}${[...paragraphs.values()].join('\n\n')}\n`
 }
 
 /** What a whole run has measured so far, so that an interrupted one goes on where it was. */

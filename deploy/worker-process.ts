@@ -1,10 +1,11 @@
 /** The process of a worker (primary/jobs/workers/child.ts). Its arguments are the version of its starter, and the files of format modules. */
 
 import { once } from 'node:events'
-import { readdir, writeFile } from 'node:fs/promises'
-import { constants, getPriority, setPriority } from 'node:os'
+import { writeFile } from 'node:fs/promises'
+import { constants, getPriority } from 'node:os'
 import { join } from 'node:path'
 import { parentLine, type WorkerSetup } from '../primary/jobs/workers/child.js'
+import { setProcessPriority } from '../protocol/process/priority.js'
 import { waitingRoom } from '../protocol/runtime/reading/waiting-room.js'
 import { loadFormats } from './format-modules/setting.js'
 import { programVersion } from './version.js'
@@ -22,21 +23,11 @@ const line = parentLine()
 // Without its primary, a worker must not write anything more.
 void line.ended.then(() => process.kill(process.pid, 'SIGKILL'))
 const [setup] = (await once(process, 'message')) as [WorkerSetup]
-await yieldToPrimary()
+// At the lowest priority, a busy machine would get no backup.
+await setProcessPriority(process.pid, Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+// A machine that runs out of memory ends this process first.
+await writeFile('/proc/self/oom_score_adj', '1000').catch(() => undefined)
 await waitingRoom.useFolder(join(setup.folder, 'reading'))
 await loadFormats({ formats })
 const { runWorker } = await import('../primary/worker.js')
 await runWorker(line, setup)
-
-/** At the lowest priority, a busy machine would get no backup. Linux keeps a priority for each thread, and new ones inherit it. */
-async function yieldToPrimary(): Promise<void> {
-  const priority = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL)
-  for (const thread of await readdir('/proc/self/task').catch(() => [process.pid]))
-    try {
-      setPriority(Number(thread), priority)
-    } catch {
-      // The thread has ended, or a sandbox forbids this. Jobs still rest while requests arrive.
-    }
-  // A machine that runs out of memory ends this process first.
-  await writeFile('/proc/self/oom_score_adj', '1000').catch(() => undefined)
-}

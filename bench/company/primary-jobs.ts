@@ -60,6 +60,16 @@ export function hasEnded({ state, error }: JobReport): boolean {
   return error !== null || !['waiting', 'running'].includes(state)
 }
 
+export function secondsOf({ started_at, ended_at }: JobReport): number {
+  return (Date.parse(ended_at) - Date.parse(started_at)) / 1000
+}
+
+/** Keeps regular jobs from starting by themselves, also after a restart. Backups have a schedule only while they have a place. */
+export async function pauseSchedules({ rest }: Cairn, kinds = ['scrub', 'garbage', 'retention']): Promise<void> {
+  const paused = Buffer.from(JSON.stringify({ is_paused: true }))
+  for (const kind of kinds) await rest.send('PATCH', `/api/v1/job-schedules/${kind}`, paused, 'application/json')
+}
+
 /** Creates the key that backups need, with its file in `folder`. A key of an earlier run stays in use. */
 export async function ensureRecoveryKey(cairn: Cairn, folder: string): Promise<void> {
   await command(cairn, ['recovery', 'status']).catch(() =>

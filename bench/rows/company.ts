@@ -7,6 +7,7 @@
  */
 import { resolve } from 'node:path'
 import type { Bench, Row } from '../bench.js'
+import { besideJobs } from '../company/beside-jobs.js'
 import { coldFiles } from '../company/cold-files.js'
 import { type CompanyPart, openCompany } from '../company/company.js'
 import { databaseSize } from '../company/database.js'
@@ -32,6 +33,7 @@ const PARTS: readonly CompanyPart[] = [
   peakMemory,
   reads,
   jobs,
+  besideJobs,
 ]
 
 export const company: Bench = {

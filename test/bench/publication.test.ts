@@ -59,3 +59,13 @@ it('a long bench that is repeated keeps the figures of the others, and those of 
     'first: new machine\n  1.5    shown  time ÷ bound\n\nsecond: old machine\n  2  shown  time\n',
   )
 })
+
+it('a whole run and a long bench each replace only their own part of results.txt', () => {
+  const last = '\nA LARGE REGISTRY\n\npublish: old machine\n  1  shown  time\n  An explanation.\n'
+  const before = wholeRun('commit 1', RESULTS) + last
+  assert.equal(wholeRun('commit 2', RESULTS, before), wholeRun('commit 2', RESULTS) + last)
+  assert.equal(
+    published(before, 'new machine', [{ bench: 'publish', seconds: 1, rows: [figure('time', 2)] }]),
+    `${wholeRun('commit 1', RESULTS)}\nA LARGE REGISTRY\n\npublish: new machine\n  2  ≥ 1  reached  time\n`,
+  )
+})

@@ -11,6 +11,7 @@ import { pipeline } from 'node:stream/promises'
 import pg from 'pg'
 import { from as copyFrom, to as copyTo } from 'pg-copy-streams'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { passOnPriority } from './backend.js'
 import { MIGRATION_TABLE } from './migrate.js'
 import { withoutLimits } from './pool.js'
 import { withLibpqSslMode } from './tls.js'
@@ -134,6 +135,7 @@ export async function withClient<T>(url: string, use: (client: pg.Client) => Pro
   client.on('error', () => undefined)
   await client.connect()
   try {
+    await passOnPriority(client)
     await client.query(SETTINGS)
     await client.query(withoutLimits(false))
     return await use(client)

@@ -6,6 +6,7 @@
 import { Socket } from 'node:net'
 import pg from 'pg'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { backendPid, passOnPriority } from './backend.js'
 import { withLibpqSslMode } from './tls.js'
 
 export interface PoolOptions {
@@ -105,7 +106,7 @@ async function prepare(client: pg.ClientBase, admission: PoolAdmission | undefin
   const text = `select pg_backend_pid() as pid, ${settings.join(', ')}`
   const { rows } = await client.query<{ pid: number }>({ text, query_timeout: CONNECT_MS } as pg.QueryConfig)
   // Behind a pooler, each transaction may run in another server process, which lacks the prepared statements.
-  const isPooled = rows[0]?.pid !== (client as unknown as { processID: number }).processID
+  const isPooled = rows[0]?.pid !== backendPid(client)
   if (isPooled && admission && !admission.mayBePooled)
     throw new RegistryError(
       'invalid',
@@ -117,6 +118,7 @@ async function prepare(client: pg.ClientBase, admission: PoolAdmission | undefin
     await client.query({ text: naming, query_timeout: CONNECT_MS } as pg.QueryConfig)
   }
   await admission?.admit(client)
+  await passOnPriority(client as pg.Client)
 }
 
 /** Removes the names of statements, since the driver prepares named statements only. */

@@ -29,7 +29,13 @@ export function childWorkers({ file, args, heapBytes }: WorkerProgram): StartWor
   // Jobs make many buffers and few objects. A buffer is freed only when the room for young objects is full, so that room is small.
   const execArgv = [`--max-old-space-size=${heapMiB}`, '--max-semi-space-size=4', '--heap-growing-percent=50']
   return (setup) => {
-    const child = fork(file, args, { execArgv, serialization: 'advanced', stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
+    const child = fork(file, args, {
+      execArgv,
+      serialization: 'advanced',
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      // In the primary's session, the worker would use up the primary's share of the processor (priority.ts).
+      detached: process.platform === 'linux',
+    })
     let isOutOfMemory = false
     child.stderr?.on('data', (output: Buffer) => {
       isOutOfMemory ||= output.includes('JavaScript heap out of memory')
