@@ -224,7 +224,7 @@ export async function ownerOf(data: string): Promise<string | undefined> {
       `${data} holds something that Cairn has not made (${found[0]}); choose another directory with --data`,
     )
   }
-  const [, owner, layout] = /^cairn (primary|node|restore) (\d+)\s*$/.exec(text) ?? []
+  const [, owner, layout] = /^cairn (primary|node|worker|restore) (\d+)\s*$/.exec(text) ?? []
   if (owner === undefined) throw new RegistryError('invalid', `${path} is damaged: it does not say what the data is`)
   if (Number(layout) !== LAYOUT)
     throw new RegistryError(

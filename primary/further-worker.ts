@@ -24,6 +24,7 @@ export interface FurtherWorkerOptions extends Omit<WorkerSetup, 'id'> {
 
 const RENEW_MS = 10_000
 const PAUSE_MS = 3_000
+const SUPERSEDED = 'was ended by the primary, whose log and doctor say why'
 
 /** Resolves after the signal. Throws `invalid` if the registry keeps its files on the primary's disk. */
 export async function runFurtherWorker(options: FurtherWorkerOptions): Promise<void> {
@@ -61,7 +62,7 @@ async function refuseDisk(pool: Pick<ReturnType<typeof openPool>, 'query'>): Pro
 async function runOnce(table: WorkerTable, options: FurtherWorkerOptions): Promise<string> {
   const { name, version, startWorker, databaseUrl, folder, storage, log, signal } = options
   const id = randomUUID()
-  await table.add({ id, name, edition: editionOf(version, formats) })
+  await table.add({ id, name, edition: editionOf(version, formats, databaseUrl) })
   const mailbox = new Mailbox(databaseUrl, id, 'worker')
   const child = startWorker({ id, databaseUrl, folder, storage })
   mailbox.onMessage((message) => child.send(message))
@@ -72,7 +73,8 @@ async function runOnce(table: WorkerTable, options: FurtherWorkerOptions): Promi
   if (signal.aborted) end()
   log.info({ name }, 'the worker waits for tasks')
   try {
-    return await Promise.race([mailbox.ended, child.ended])
+    const reason = await Promise.race([mailbox.ended, child.ended])
+    return (await table.renew(id).catch(() => true)) ? reason : SUPERSEDED
   } finally {
     clearInterval(renewing)
     signal.removeEventListener('abort', end)

@@ -86,6 +86,12 @@ export const bytes: Kind<number> = {
   parse: bytesIn,
 }
 
+/** With less, Node ends before it can say why. */
+export const heapBytes: Kind<number> = {
+  takes: 'a size of at least 16MiB, such as 500MB or 2GiB',
+  parse: (given) => ((bytesIn(given) ?? 0) >= 16 * 1024 ** 2 ? bytesIn(given) : undefined),
+}
+
 export const bandwidth: Kind<Bandwidth> = {
   takes: 'bytes per second, and others by time of day (UTC): 12MB or 12MB,08:00-18:00=2MB',
   parse: (given) => {

@@ -145,7 +145,7 @@ export const SETTINGS = {
   garbageRate: setting(kinds.positive, PRIMARY, '500', {
     help: 'Most files per second that garbage collection deletes',
   }),
-  workerMemory: setting(kinds.bytes, WITH_WORKER, '1GiB', {
+  workerMemory: setting(kinds.heapBytes, WITH_WORKER, '1GiB', {
     help: 'Most memory for the objects of a worker; one that needs more is replaced, and its work is repeated',
   }),
   workerPatienceSeconds: setting(kinds.positive, PRIMARY, '60', {

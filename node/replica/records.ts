@@ -188,6 +188,10 @@ export class Records {
     await this.#db.close()
   }
 
+  get generation(): number {
+    return this.#stand.generation
+  }
+
   get head(): Position {
     return this.state.head
   }

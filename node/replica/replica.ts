@@ -100,6 +100,11 @@ export class Replica {
     return this.#records.state
   }
 
+  /** Changes when the rows are replaced. */
+  get generation(): number {
+    return this.#records.generation
+  }
+
   get head(): Position {
     return this.#records.head
   }

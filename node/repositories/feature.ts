@@ -65,7 +65,8 @@ export const catalogueFeature = nodeFeature({
     const { settings, replica, state, registry, log, life } = parts
     const folder = join(settings.data, 'catalogue')
     const isPostponed = () => replica.isBorrowing
-    return { catalogue: await openCatalogue({ folder, state, registry, formats, isPostponed, log, life }) }
+    const generation = () => replica.generation
+    return { catalogue: await openCatalogue({ folder, state, registry, formats, isPostponed, generation, log, life }) }
   },
 })
 

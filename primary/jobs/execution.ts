@@ -125,11 +125,13 @@ export class Execution implements RunningJob {
     } catch (error) {
       if (this.#interruption === 'cancelled') return { state: 'cancelled' }
       if (this.#interruption !== undefined) return { state: 'waiting' }
-      this.#parts.log.warn({ job: this.id, kind: this.#job.kind, ...errorFields(error) }, 'a job failed')
+      const fields = { job: this.id, kind: this.#job.kind, ...errorFields(error) }
       if (error instanceof RegistryError && error.kind === 'unavailable') {
+        this.#parts.log.warn(fields, 'a job failed for now, and will be tried again')
         this.log(`Postponed: ${error.message}`)
         return { state: 'postponed', error: error.message, firstPauseS: error.code === WORKER_LOST ? 2 : 30 }
       }
+      this.#parts.log.warn(fields, 'a job failed')
       const sentence =
         error instanceof RegistryError ? error.message : 'An unexpected error; the log of the primary says more'
       return { state: 'failed', error: sentence }

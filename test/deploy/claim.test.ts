@@ -41,6 +41,14 @@ it('a claim writes the process id and the owner of the data, and its release rem
   assert.equal(await readFile(join(data, 'version'), 'utf8'), 'cairn primary 1\n')
 })
 
+it('every kind of part can claim its own data again', async () => {
+  for (const part of ['primary', 'node', 'worker'] as const) {
+    await (await claim(join(dir, part), part)).release()
+    await (await claim(join(dir, part), part)).release()
+  }
+  await assert.rejects(claim(join(dir, 'worker'), 'node'), refused('invalid', /holds the data of a worker/))
+})
+
 it('data that another process uses cannot be claimed', async () => {
   const data = join(dir, 'primary')
   const other = await running('cairn.js')

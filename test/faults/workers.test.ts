@@ -270,6 +270,27 @@ describe('a further worker', s3Missing, () => {
     await untilFurtherWorks(fleet.primary.url)
   })
 
+  it('a further worker starts again on its data, and gets no work under another database user', async () => {
+    const stop = async () => {
+      const ended = once(further.process, 'close')
+      further.process.kill('SIGTERM')
+      await ended
+    }
+    const user = `other_${process.pid}`
+    const { rows } = await database.pool.query<{ own: string }>('select session_user as own')
+    await database.pool.query(`create role ${user} login password 'of the tests' in role "${rows[0]?.own}"`)
+    await stop()
+    const data = join(fleet.dir, 'further')
+    further = startFurther(data, database.url.replace(/\/\/[^@/]*@/, `//${user}:of%20the%20tests@`))
+    const refusal = new RegExp(`gets no work, because it is .* database user ${user}`)
+    await until(async () => refusal.test(JSON.stringify(await fleet.api('POST', '/api/v1/doctor', {}))))
+    assert.equal(await metric(fleet.primary.url, 'cairn_further_workers'), 0)
+    await stop()
+    await database.pool.query(`drop role ${user}`)
+    further = startFurther(data, database.url)
+    await untilFurtherWorks(fleet.primary.url)
+  })
+
   it('can write nothing for a primary that was replaced, and then works for the new one', async () => {
     await withOldVersions(fleet, 'failover')
     const next = { ...fleet, primary: standby, api: apiAt(standby.url, fleet.admin) }

@@ -36,7 +36,10 @@ describe('a node whose repositories change', () => {
   after(() => fleet.close())
 
   it('does not know the content of repositories that it may not hold', async () => {
-    assert.notEqual((await node('right-files')).status, 200)
+    assert.equal((await node('right-files')).status, 404)
+    const sentence = /This node does not hold all of right-files.*limited-nodes/
+    await until(async () => sentence.test(await (await node('right-files')).text()))
+    assert.doesNotMatch(await (await node('left-files', 'other')).text(), /does not hold/)
   })
 
   it('serves what was published before the repositories were assigned to it', async () => {
@@ -62,5 +65,19 @@ describe('a node whose repositories change', () => {
     await put('right-files', 'third', 'heard')
     await until(async () => (await node('right-files', 'third')).status === 200)
     assert.notEqual((await node('left-files', 'third')).status, 200)
+  })
+
+  it('searches the repositories that it was given while it was stopped, and no others', async () => {
+    const foundIn = async () => {
+      const reply = await fetch(`${fleet.nodeUrls[0]}/api/v1/search/packages?q=third`)
+      const { items } = (await reply.json()) as { items: { repository: string }[] }
+      return items.map(({ repository }) => repository).join()
+    }
+    await until(async () => (await foundIn()) === 'right-files')
+    await fleet.stopNode(0)
+    await put('right-files', 'fourth', 'meanwhile')
+    await give(['left-*'])
+    await fleet.startNode(0)
+    await until(async () => (await foundIn()) === 'left-files')
   })
 })

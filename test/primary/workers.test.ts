@@ -32,7 +32,7 @@ import { assertRetained, isGone, whileRetentionWaits, withOldVersions, workerOf 
 const pulse = () => ({ head: { epoch: 1, number: 0 }, nowMs: 0, requestsPerSecond: 0 })
 
 it('retention and its queries run with a lower priority, in a process that ends with the primary', async (t) => {
-  const database = await testDatabase()
+  const database = await testDatabase({ isEmbedded: true })
   const fleet = await processFleet({ primary: { databaseUrl: database.url } })
   t.after(() => fleet.close().then(() => database.close()))
   await withOldVersions(fleet, 'old')
@@ -40,7 +40,6 @@ it('retention and its queries run with a lower priority, in a process that ends 
   const id = await whileRetentionWaits(fleet, database.pool, 'old', async ({ backend }) => {
     worker = (await workerOf(fleet.primary.pid)) ?? assert.fail('There is no worker')
     assert.equal(getPriority(worker), Math.max(10, getPriority()))
-    if (!database.url.includes('host=%2F')) return t.diagnostic('Postgres is not reached through a socket')
     assert.equal(getPriority(backend), getPriority(worker))
     const { rows } = await database.pool.query<{ pid: number }>('select pg_backend_pid() as pid')
     assert.equal(getPriority(rows[0]?.pid), getPriority())

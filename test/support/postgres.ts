@@ -15,8 +15,9 @@ export interface TestDatabase {
   close(): Promise<void>
 }
 
-export async function testDatabase(): Promise<TestDatabase> {
-  const shared = await newDatabase()
+/** `isEmbedded`: the test needs a server of its own, which is reached through a socket. */
+export async function testDatabase({ isEmbedded = false } = {}): Promise<TestDatabase> {
+  const shared = isEmbedded ? undefined : await newDatabase()
   const own = shared === undefined ? await startOwn() : undefined
   const url = own?.url ?? shared ?? ''
   const pool = openPool({ url, connections: 10, onLost: () => undefined })

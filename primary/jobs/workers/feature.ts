@@ -53,7 +53,7 @@ async function open(parts: WorkersFeatureParts): Promise<{ workers: Workers }> {
     table: new WorkerTable(pool),
     startWorker,
     setup: { databaseUrl: connectionUrlOf(pool), folder: join(settings.data, 'worker') },
-    edition: editionOf(version, formats),
+    edition: editionOf(version, formats, connectionUrlOf(pool)),
     answers: primaryAnswers(parts),
     pulse: () => ({ head: metadata.head, nowMs: nowMs(), requestsPerSecond: requests.perSecond(performance.now()) }),
     patienceMs: (settings.workerPatienceSeconds ?? PATIENCE_S) * 1000,
@@ -78,16 +78,13 @@ export const workersFeature = feature({
     metrics.gauge('cairn_worker_resident_bytes', 'Memory of all workers together.', () => sum('residentBytes'))
     metrics.gauge('cairn_workers_lost_total', 'Workers that died, hung or ran out of memory.', () => workers.losses)
   },
-  checks: ({ workers, version, formats }) => ({
+  checks: ({ workers }) => ({
     workers: () =>
       orOk(
         [
           ...(workers.problem === undefined ? [] : [warning(workers.problem, LOST)]),
           ...workers.refused.map(({ name, edition }) =>
-            warning(
-              `The worker ${name} gets no work, because it is ${edition}`,
-              `Run it as ${editionOf(version, formats)}`,
-            ),
+            warning(`The worker ${name} gets no work, because it is ${edition}`, `Run it as ${workers.edition}`),
           ),
         ],
         'No worker has failed since the last task that succeeded',

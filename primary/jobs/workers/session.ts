@@ -20,6 +20,7 @@ export interface SessionParts {
 }
 
 export const WORKER_LOST = 'worker_lost'
+export const NO_START = 'could not start'
 
 const PULSE_MS = { busy: 250, idle: 2000 }
 
@@ -55,7 +56,7 @@ export class WorkerSession {
       () => {
         this.isReady = true
       },
-      (error: Error) => this.end(`could not start: ${error.message}`),
+      (error: Error) => this.end(`${NO_START}: ${error.message}`),
     )
     void this.#watch()
   }

@@ -3,9 +3,10 @@
  * list has that id. The primary supersedes a worker by deleting its row and then ending its connections. From that moment the worker can
  * write nothing, even if it was only paused or cut off. A primary that starts or takes over does this to all workers.
  */
-import type pg from 'pg'
+import pg from 'pg'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { PoolAdmission } from '../../database/postgres/pool.js'
+import { withLibpqSslMode } from '../../database/postgres/tls.js'
 
 export interface ListedWorker {
   id: string
@@ -71,8 +72,12 @@ export function workerAdmission(id: string, isOwn: boolean): PoolAdmission {
   }
 }
 
-/** Everything in which a further worker must equal its primary, in words. Node counts because it encodes their messages. */
-export function editionOf(version: string, formats: readonly { name: string }[]): string {
+/**
+ * Everything in which a further worker must equal its primary, in words. Node counts because it encodes their messages, and the database
+ * user because a primary may not be allowed to end the connections of another one.
+ */
+export function editionOf(version: string, formats: readonly { name: string }[], databaseUrl: string): string {
+  const { user } = new pg.Client({ connectionString: withLibpqSslMode(databaseUrl) })
   const names = formats.map(({ name }) => name).sort()
-  return `Cairn ${version} on Node ${process.versions.node.split('.')[0]} with the formats ${names.join(', ')}`
+  return `Cairn ${version} on Node ${process.versions.node.split('.')[0]} with the database user ${user} and the formats ${names.join(', ')}`
 }

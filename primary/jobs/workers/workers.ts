@@ -11,7 +11,7 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { StartWorker, WorkerSetup } from './child.js'
 import type { WorkerLine } from './line.js'
 import { Mailbox } from './mailbox.js'
-import { type SessionParts, WorkerSession } from './session.js'
+import { NO_START, type SessionParts, WorkerSession } from './session.js'
 import type { WorkerTask } from './task.js'
 import type { ListedWorker, WorkerTable } from './worker-table.js'
 
@@ -32,7 +32,7 @@ const URGENT_PATIENCE_MS = 3_000
 export class Workers {
   /** The number of workers that have died, hung or run out of memory since the start. */
   losses = 0
-  /** The sentence about the last such worker, until a task has succeeded. */
+  /** The sentence about the last such worker, until a task has succeeded, or a worker that could not start has started. */
   problem: string | undefined
   /** The further workers that are of another edition, and so get no tasks. */
   refused: ListedWorker[] = []
@@ -48,6 +48,11 @@ export class Workers {
 
   constructor(parts: WorkersParts) {
     this.#parts = parts
+  }
+
+  /** What a further worker must be to get tasks. */
+  get edition(): string {
+    return this.#parts.edition
   }
 
   /** The workers that run now. */
@@ -176,6 +181,11 @@ export class Workers {
     }
     const patienceMs = (): number =>
       Math.min(this.#parts.patienceMs, this.#urgent > 0 ? URGENT_PATIENCE_MS : Number.POSITIVE_INFINITY)
-    return new WorkerSession(name, line, { ...this.#parts, patienceMs, onEnded })
+    const session = new WorkerSession(name, line, { ...this.#parts, patienceMs, onEnded })
+    const onReady = (): void => {
+      if (this.problem?.startsWith(`The worker ${name} ${NO_START}`)) this.problem = undefined
+    }
+    session.ready.then(onReady, () => undefined)
+    return session
   }
 }

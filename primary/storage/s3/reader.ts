@@ -214,7 +214,8 @@ export class BlobReader {
     }
     const healed = isRoot(rootOf(leavesOf(into)), stored.root)
     this.#parts.onDamage({ digest: stored.digest, leaf: undefined, healed })
-    if (!healed) throw corrupt(stored)
+    if (!healed)
+      throw new RegistryError('corrupt', `The object of ${stored.digest} is missing from the bucket, or damaged`)
   }
 
   async #ask(

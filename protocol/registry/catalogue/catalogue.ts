@@ -5,7 +5,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
-import type { Change, Position } from '../../contract/records/changes.js'
+import type { Change } from '../../contract/records/changes.js'
 import { isIndexSet } from '../../contract/records/packages.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Format } from '../../format/format.js'
@@ -37,6 +37,8 @@ export interface CatalogueOptions {
   onError: (error: unknown, what: string) => void
   /** True while the catalogue is not told of changes. */
   isPostponed?: () => boolean
+  /** Changes when the records are replaced. A node then has other repositories, perhaps at the same position in the log. */
+  generation?: (() => number) | undefined
   /** Shortest time between the starts of two updates; 0: they follow each other without a pause. */
   everyMs?: number
 }
@@ -89,6 +91,8 @@ export class Catalogue {
   #waiting = 0
   #running: Promise<void> | undefined
   #isComplete = false
+  /** True from `start` until the catalogue begins to look for what it has missed. */
+  #mustLook = false
 
   constructor(options: CatalogueOptions) {
     this.#options = options
@@ -107,13 +111,8 @@ export class Catalogue {
   start(): void {
     this.#isComplete = false
     this.#noted++
-    this.#running = (this.#running ?? Promise.resolve())
-      .then(() => this.#findMissed())
-      .catch((error: unknown) => this.#fail(error, 'its position'))
-      .finally(() => {
-        this.#running = undefined
-        this.#update()
-      })
+    this.#mustLook = true
+    this.#update()
   }
 
   /** What this machine has of a local or remote repository, without its rules. */
@@ -192,28 +191,36 @@ export class Catalogue {
     await this.#running
     // Changes such as log-ins move the log on. Without this position, the next start would compare every repository with the records.
     if (this.isComplete && this.#written >= this.#noted)
-      await this.#writePosition(this.#options.metadata.head).catch((error: unknown) =>
+      await this.#writePosition(this.#position()).catch((error: unknown) =>
         this.#options.onError(error, 'its position'),
       )
     await this.#options.store.close()
   }
 
+  /** The position of the records now, as `readPosition` reads it. */
+  #position(): string {
+    const { metadata, formats, generation } = this.#options
+    const { epoch, number } = metadata.head
+    return JSON.stringify([VERSION, epoch, number, ...formats.map(({ name }) => name), generation?.()])
+  }
+
   /** Notes that the catalogue has all changes up to this position. */
-  #writePosition({ epoch, number }: Position): Promise<void> {
-    const { store, formats } = this.#options
-    const position = [VERSION, epoch, number, ...formats.map(({ name }) => name)]
-    return store.write(new Map([[POSITION, JSON.stringify(position)]]))
+  #writePosition(position: string): Promise<void> {
+    return this.#options.store.write(new Map([[POSITION, position]]))
   }
 
   #update(): void {
     if (this.#stop.signal.aborted || this.#running) return
     const isIdle = this.#changed.size === 0 && this.#missed.size === 0 && this.#listed.size === 0
-    if (isIdle) this.#report(this.#noted)
-    else
-      this.#running = this.#run().finally(() => {
-        this.#running = undefined
-        this.#update()
-      })
+    if (isIdle && !this.#mustLook) {
+      this.#report(this.#noted)
+      return
+    }
+    const work = this.#mustLook ? this.#findMissed().catch((error) => this.#fail(error, 'its position')) : this.#run()
+    this.#running = work.finally(() => {
+      this.#running = undefined
+      this.#update()
+    })
   }
 
   #report(written: number): void {
@@ -224,10 +231,10 @@ export class Catalogue {
 
   /** Writes all changes that were noted so far, then pauses. */
   async #run(): Promise<void> {
-    const { everyMs = EVERY_MS, metadata } = this.#options
+    const { everyMs = EVERY_MS } = this.#options
     const startedMs = performance.now()
     // Both are read before anything else can happen, so the changes up to this position are among the noted ones.
-    const { epoch, number } = metadata.head
+    const position = this.#position()
     const [changed, missed, noted] = [this.#changed, this.#missed, this.#noted]
     this.#changed = new Map()
     this.#missed = new Map()
@@ -237,8 +244,8 @@ export class Catalogue {
         await this.#compare(scope, since).catch((error) => this.#retrySnapshot(scope, error))
       for (const scope of this.#listed)
         await this.#readOffers(scope).catch((error) => this.#retrySnapshot(scope, error))
-      await this.#writePosition({ epoch, number })
-      this.#isComplete = true
+      await this.#writePosition(position)
+      this.#isComplete = !this.#mustLook
       this.#report(noted)
     } catch (error) {
       if (this.#stop.signal.aborted) return
@@ -262,7 +269,8 @@ export class Catalogue {
   async #findMissed(): Promise<void> {
     const { store, metadata } = this.#options
     const { head } = metadata
-    const { version, epoch, number, formats } = readPosition(await store.get(POSITION))
+    this.#mustLook = false
+    const { version, epoch, number, formats, generation } = readPosition(await store.get(POSITION))
     const isUsable = epoch === head.epoch && number <= head.number
     if (!isUsable) {
       await store.clear({ from: '', to: '\u{10ffff}' })
@@ -272,8 +280,8 @@ export class Catalogue {
     const since = isUsable && version === VERSION ? number : 0
     // Entries that were made before a format's module was loaded lack what only the format can read.
     const isNew = (record: RepositoryRecord) => this.#formatOf(record) !== undefined && !formats.includes(record.format)
-    if (since === head.number && !metadata.repositories().some(isNew)) {
-      this.#isComplete = true
+    if (since === head.number && generation === this.#options.generation?.() && !metadata.repositories().some(isNew)) {
+      this.#isComplete = !this.#mustLook
       return
     }
     const scopes = new Set(metadata.repositories().map(({ scope }) => scope))
@@ -286,6 +294,7 @@ export class Catalogue {
       if (version !== VERSION) await this.offers.clear(scope)
       if (type === 'remote') this.#listed.add(scope)
     }
+    if (this.#missed.size === 0) this.#isComplete = !this.#mustLook
   }
 
   /** Compares a scope with its records, and reads the packages again that changed since a log number or that the catalogue lacks. */
@@ -396,7 +405,8 @@ function readPosition(text: string | undefined) {
   const parsed: unknown = text === undefined ? undefined : JSON.parse(text)
   const fields: unknown[] = Array.isArray(parsed) ? parsed : []
   const [version = 0, epoch = 0, number = 0] = fields.slice(0, 3).map(Number)
-  return { version, epoch, number, formats: fields.slice(3) }
+  const rest = fields.slice(3)
+  return { version, epoch, number, formats: rest, generation: rest.find((field) => typeof field === 'number') }
 }
 
 async function* namesIn(blocks: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {

@@ -2,7 +2,7 @@
 
 import type { SearchedTexts } from '../../format/client-search.js'
 import { namesLicence } from '../rules/licence.js'
-import type { EntryQuery } from './query.js'
+import { type EntryQuery, lowercase } from './query.js'
 
 export const REASONS = [
   'name',
@@ -31,13 +31,13 @@ const [EXACT, BEGINNING, WORD, PART, KEYWORD, DESCRIPTION] = [0, 1, 2, 3, 4, 5]
 export function matchEntry(entry: SearchedTexts, query: EntryQuery): CatalogueMatch | undefined {
   const { words, licences, keywords, properties, depends, labelled = [], accepts } = query
   if (accepts?.(entry) === false) return undefined
-  const own = keywords.length > 0 || words.length > 0 ? entry.keywords.map((one) => one.toLowerCase()) : []
+  const own = keywords.length > 0 || words.length > 0 ? entry.keywords.map((one) => lowercase(one)) : []
   if (!keywords.every((one) => own.includes(one))) return undefined
   if (!licences.every((one) => namesLicence(one, entry.licence))) return undefined
   if (!properties.every((one) => hasProperty(entry.properties, one))) return undefined
   let rank = 0
   let worst = EXACT
-  const name = entry.name.toLowerCase()
+  const name = lowercase(entry.name)
   for (const word of words) {
     const one =
       rankOf(word, name, own, entry) ??
@@ -69,19 +69,17 @@ export function rankInName(name: string, words: readonly string[]): number | und
 
 /**
  * How texts are compared: in lowercase, with hyphens for underscores, because the names of crates and Python projects may be written with
- * either. Every character keeps its position. Only İ has a longer lowercase form, and stays as it is.
+ * either. Every character keeps its position.
  */
 export function fold(text: string): string {
-  const lower = text.toLowerCase()
-  const kept = lower.length === text.length ? lower : text.replace(/[^İ]+/g, (letters) => letters.toLowerCase())
-  return kept.replaceAll('_', '-')
+  return lowercase(text).replaceAll('_', '-')
 }
 
 const SEPARATORS = /[-_./:@\s]+/g
 
 /** Without the marks that people leave out, add or confuse: `date-picker` and `datePicker` are `datepicker`. */
 export function plainName(name: string): string {
-  return name.toLowerCase().replace(SEPARATORS, '')
+  return lowercase(name).replace(SEPARATORS, '')
 }
 
 /** The rank of a name that contains the text in another spelling. `plain`: made by `plainName`. */
@@ -152,7 +150,7 @@ function rankOf(word: string, name: string, keywords: readonly string[], entry: 
   const rank = rankOfWord(word, name)
   if (rank !== undefined) return rank
   if (keywords.includes(word)) return KEYWORD
-  return entry.description.toLowerCase().includes(word) ? DESCRIPTION : undefined
+  return lowercase(entry.description).includes(word) ? DESCRIPTION : undefined
 }
 
 /** The short name: `name` in `@scope/name`, `artifact` in `group:artifact`, `image` in `team/image`. */
@@ -173,7 +171,7 @@ export function hasLabel({ labels }: SearchedTexts, name: string, text: string):
 
 function hasProperty(properties: readonly string[], wanted: string): boolean {
   return properties.some((one) => {
-    const property = one.toLowerCase()
+    const property = lowercase(one)
     return property === wanted || property.startsWith(`${wanted}=`)
   })
 }

@@ -46,7 +46,7 @@ export function parseQuery(text: string): CatalogueQuery {
     }
   })
   const valuesOf = (name: string) => fields.flatMap(({ field, value }) => (field === name ? [value] : []))
-  const lower = (name: string) => valuesOf(name).map((value) => value.toLowerCase())
+  const lower = (name: string) => valuesOf(name).map(lowercase)
   const words: string[] = []
   let [version] = valuesOf('version')
   let [file] = valuesOf('file')
@@ -57,9 +57,9 @@ export function parseQuery(text: string): CatalogueQuery {
     else if (VERSION.test(term) && words.length > 0) version = term
     else if (FILE.test(term)) file = term
     else if (at > 0 && at < term.length - 1) {
-      words.push(term.slice(0, at).toLowerCase())
+      words.push(lowercase(term.slice(0, at)))
       version = term.slice(at + 1)
-    } else words.push(term.toLowerCase())
+    } else words.push(lowercase(term))
   }
   return {
     words,
@@ -71,6 +71,11 @@ export function parseQuery(text: string): CatalogueQuery {
     file,
     checksum,
   }
+}
+
+/** Every character keeps its position. Only İ has a longer lowercase form, so it becomes a plain i. */
+export function lowercase(text: string): string {
+  return text.replaceAll('İ', 'i').toLowerCase()
 }
 
 /** What the name of a file says about the package that it belongs to, in lowercase. undefined: nothing. */

@@ -23,6 +23,13 @@ export function withExplanation(error: unknown, request: HttpRequest, key: strin
   return new RegistryError(error.kind, `${error.message}. See ${link}`, { code: error.code, cause: error })
 }
 
+/** A node that may not hold all of a repository cannot know that something is missing there. */
+export function asNotHeld(error: unknown, key: string): unknown {
+  if (!(error instanceof RegistryError) || error.kind !== 'missing') return error
+  const sentence = `${error.message}. This node does not hold all of ${key}, so ask the primary or another node`
+  return new RegistryError('missing', sentence, { code: error.code, manualPage: 'nodes/limited-nodes', cause: error })
+}
+
 /** `format`: whose error document the client gets; undefined: a plain problem document. */
 export function refusalOf(
   thrown: unknown,

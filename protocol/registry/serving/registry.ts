@@ -40,7 +40,7 @@ import { progressFor } from './index-progress.js'
 import { LocalAnswers } from './local-answers.js'
 import type { OutdatedRecords, RequestOutline } from './outdated.js'
 import { PublishMembers } from './publish-member.js'
-import { refusalOf, withExplanation } from './refusals.js'
+import { asNotHeld, refusalOf, withExplanation } from './refusals.js'
 import type { RegistryOptions } from './registry-options.js'
 import { reservedNameIn } from './reserved-request.js'
 import { type RequestTarget, Resolver, subjectOf } from './resolver.js'
@@ -279,7 +279,8 @@ export class Registry {
         : this.#answerUnseen(request, address, principal, named))
     } catch (thrown) {
       await this.#countRefusal(thrown, address, isRead(request) ? answered : undefined)
-      const error = oldToken && mayBeClosed(thrown, answered) ? oldToken : thrown
+      const refusal = answered && this.#lacksPartOf(answered.record) ? asNotHeld(thrown, address.key) : thrown
+      const error = oldToken && mayBeClosed(thrown, answered) ? oldToken : refusal
       const explained = withExplanation(
         answered || address === sent ? error : (refusalOfPath(sent.rest) ?? error),
         request,
@@ -287,6 +288,10 @@ export class Registry {
       )
       return this.#refuse(explained, request, named ?? this.#formatSeenBy(principal, address))
     }
+  }
+
+  #lacksPartOf(record: RepositoryRecord): boolean {
+    return this.#options.holds?.(record) === false || !this.#views.holdsMembers(record)
   }
 
   /** Applies `Format.readsOddNames` and `IndexSetSupport.hasRelativePaths`. */

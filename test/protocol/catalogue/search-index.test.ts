@@ -6,6 +6,7 @@ import type { Step } from '../../../protocol/contract/records/changes.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import { IndexedLines } from '../../../protocol/registry/catalogue/indexed-lines.js'
 import { fold, likelyPlaces, mostSlips, plainName, rankMistyped } from '../../../protocol/registry/catalogue/match.js'
+import { parseQuery } from '../../../protocol/registry/catalogue/query.js'
 import { SearchedMemo } from '../../../protocol/registry/catalogue/searched.js'
 import { MemoryCatalogueStore } from '../../../protocol/stores/catalogue-store.js'
 import { publish } from '../../contracts/metadata.js'
@@ -240,7 +241,8 @@ describe('comparing texts', () => {
     )
   })
 
-  it('a dotted capital I does not keep other letters from being folded', () => {
-    assert.equal(fold('İ ÉCOLE_X'), 'İ école-x')
+  it('a dotted capital I is folded alike in texts and in queries, and keeps the positions of other letters', () => {
+    assert.equal(fold('İ ÉCOLE_X'), 'i école-x')
+    assert.deepEqual(parseQuery('İstanbul').words, [fold('İstanbul')])
   })
 })
