@@ -64,6 +64,16 @@ export async function versionFiles(
   return answers
 }
 
+/** The stored files of one version without their dates, which would cost a query. */
+export async function undatedFiles(
+  parts: VersionFilesParts,
+  holder: FileHolder,
+  version: FiledVersion,
+): Promise<RecordedFile[]> {
+  const [unshared = []] = await unsharedFiles(parts, holder, [version], { isDated: false })
+  return [...unshared, ...(await sharedFiles(parts, holder, version)).stored].map(({ file }) => file)
+}
+
 /** For each version, the time when it last got a file, in milliseconds since 1970. Shared parts are as old as the version. */
 export async function lastFileTimes(
   parts: VersionFilesParts,
@@ -95,9 +105,10 @@ async function unsharedFiles(
   parts: VersionFilesParts,
   { repository, format }: FileHolder,
   versions: readonly FiledVersion[],
+  { isDated = true } = {},
 ): Promise<VersionFile[][]> {
   const { scope, type } = repository
-  const later = type === 'local' ? await laterFiles(parts, scope, versions.filter(isRecord)) : undefined
+  const later = isDated && type === 'local' ? await laterFiles(parts, scope, versions.filter(isRecord)) : undefined
   const all: VersionFile[][] = []
   for (const version of versions) {
     if (pace.isDue) await pace.rest()

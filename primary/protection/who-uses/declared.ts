@@ -6,7 +6,6 @@
 import type pg from 'pg'
 import { KEPT_DEPENDENCIES } from '../../../formats/text/facts.js'
 import { packageKey } from '../../../protocol/contract/records/advisory.js'
-import type { RecordedFile } from '../../../protocol/contract/records/files.js'
 import type { VersionRecord } from '../../../protocol/contract/records/packages.js'
 import type { RepositoryRecord } from '../../../protocol/contract/records/repositories.js'
 import type { DeclaredDependencies, DependencyGap, DependencySource } from '../../../protocol/format/dependencies.js'
@@ -17,7 +16,7 @@ import { deadline } from '../../../protocol/runtime/deadline.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { readLockFile } from '../../fleet/lock-file.reader.js'
-import { versionFiles } from '../../packages/repositories/version-files.js'
+import { undatedFiles } from '../../packages/repositories/version-files.js'
 import type { SubjectKey } from '../advisories/subject-table.js'
 import { type DependencyRow, type DependencyRowDetails, type DependentVersion, isStorable } from './dependency-table.js'
 
@@ -130,7 +129,7 @@ async function declaredBy(
 }
 
 function sourceOf(parts: DeclaredParts, version: DeclaringVersion, used: Set<string> | undefined): DependencySource {
-  const { repository: own, held, format, record } = version
+  const { repository: own, held, format, key, record } = version
   let signal: AbortSignal | undefined
   const reading = {
     client: 'dependencies',
@@ -144,7 +143,7 @@ function sourceOf(parts: DeclaredParts, version: DeclaringVersion, used: Set<str
     repository: held,
     record,
     reading,
-    files: () => storedFiles(parts, version),
+    files: () => undatedFiles(parts, { repository: own, format }, record ?? key),
     lookUp: async (find) => {
       for (const one of used ? [own, ...othersLike(parts, own)] : [own]) {
         const repository = one === own ? held : parts.recorded(one).held()
@@ -167,12 +166,4 @@ function othersLike({ metadata }: DeclaredParts, own: RepositoryRecord): Reposit
     .repositories()
     .filter(({ format, scope, snapshot }) => format === own.format && scope !== own.scope && !snapshot)
   return [...others.filter(({ type }) => type === 'remote'), ...others.filter(({ type }) => type === 'local')]
-}
-
-async function storedFiles(
-  parts: DeclaredParts,
-  { repository, format, key, record }: DeclaringVersion,
-): Promise<RecordedFile[]> {
-  const [found] = await versionFiles(parts, { repository, format }, [record ?? key])
-  return found?.stored.map(({ file }) => file) ?? []
 }
