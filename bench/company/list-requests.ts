@@ -38,12 +38,16 @@ export async function restRequests(url: string, plan: CompanyPlan): Promise<stri
   return [...new Set(requests)]
 }
 
+/** The searches that compare every row, as programs send them that do not ask for parts. */
+export const WHOLE_SEARCHES = [`/api/v1/admin/audit?subject=${NOTHING}`, `/api/v1/search/artifacts?path=*${NOTHING}`]
+
 /** Tabs, orders and further pages are found by following the links of these. */
 export function pageRequests(plan: CompanyPlan): string[] {
   const requests = samplesOf(plan).flatMap((values) => [
     ...pages
       .filter(({ path }) => !EXPORTS.test(path))
       .map(({ path }) => filled(path.replace('{name*}', '{package}'), values)),
+    `/admin/audit?subject=${NOTHING}`,
     ...(values.q ?? []).flatMap((q) =>
       ['/search', '/admin/who-uses', `/browse/${values.key?.[0]}`].map(
         (path) => `${path}?${new URLSearchParams({ q })}`,
@@ -108,11 +112,14 @@ function samplesOf(plan: CompanyPlan): SampleValues[] {
   })
 }
 
-/** The required parameters alone, and then with each value of each parameter. */
+/** The required parameters alone, and then with each value of each parameter. A search that can answer in parts is asked to. */
 function queriesOf(parameters: readonly OpenApiParameter[], values: SampleValues): string[] {
-  const valuesOf = ({ name, schema }: OpenApiParameter) => schema.enum ?? values[name] ?? [NOTHING]
+  const valuesOf = ({ name, schema }: OpenApiParameter) =>
+    name === 'partial' ? ['true'] : (schema.enum ?? values[name] ?? [NOTHING])
   const required = Object.fromEntries(
-    parameters.filter((one) => one.required).map((one) => [one.name, valuesOf(one)[0] ?? NOTHING]),
+    parameters
+      .filter((one) => one.required || one.name === 'partial')
+      .map((one) => [one.name, valuesOf(one)[0] ?? NOTHING]),
   )
   const varied = parameters.flatMap((one) => valuesOf(one).map((value) => ({ ...required, [one.name]: value })))
   return [required, ...varied].map((query) => `?${new URLSearchParams(query)}`.replace(/\?$/, ''))

@@ -17,9 +17,9 @@
  * The report about copies (`/api/v1/mesh`) looks at a sample of some thousand blobs, and takes about as long as the aim allows at any size.
  */
 import { consoleSession } from '../../test/support/console-session.js'
-import type { Row } from '../bench.js'
+import type { Measured, Row } from '../bench.js'
 import { type Company, type CompanyPart, untilQuiet } from './company.js'
-import { clientRequests, pageRequests, restRequests } from './list-requests.js'
+import { clientRequests, pageRequests, restRequests, WHOLE_SEARCHES } from './list-requests.js'
 import { tokenText } from './people.js'
 import { userName } from './plan.js'
 
@@ -67,6 +67,11 @@ export const lists: CompanyPart = {
       const timed: TimedRequest[] = []
       for (const caller of callers) timed.push(...(await sendEach(url, paths, caller)))
       rows.push(await slowestRow(what, timed, quick ? 3 : 20))
+    }
+    for (const path of WHOLE_SEARCHES) {
+      const timed = await sendEach(cairn.primary, [path], withTokens[0] ?? anonymous)
+      const { must: _, ...row } = await slowestRow(`${path} without parts`, timed, 3)
+      rows.push(row)
     }
     return rows
   },
@@ -132,7 +137,7 @@ async function send(url: string, { headers }: ListCaller): Promise<{ ms: number;
   return { ms: performance.now() - startedAt, body, status: reply.status }
 }
 
-async function slowestRow(what: string, timed: readonly TimedRequest[], repeats: number): Promise<Row> {
+async function slowestRow(what: string, timed: readonly TimedRequest[], repeats: number): Promise<Measured> {
   const firstOf = ({ times: [first = 0] }: TimedRequest) => first
   const slowest = timed.toSorted((a, b) => Math.min(...b.times) - Math.min(...a.times)).slice(0, NAMED)
   // After two late answers the aim is missed whatever follows, so the repeats end early.

@@ -90,6 +90,27 @@ describe('the history of packages in the audit trail', () => {
     assert.deepEqual([rows, broken], [3, undefined])
   })
 
+  it('a search in parts finds each row once, and ends only with the oldest row', async () => {
+    const partsOf = async (subject: string, most: number) => {
+      const parts: string[] = []
+      let before: number | undefined
+      do {
+        const { rows, end } = await audit.listPart({ subject, before, limit: 100 }, most)
+        parts.push(rows.map(({ who }) => who).join())
+        before = end?.id
+      } while (before !== undefined)
+      return parts
+    }
+    assert.deepEqual(await partsOf('a:', 1), ['bob', '', 'ann'])
+    assert.deepEqual(await partsOf('a:old', 2), ['', 'ann'])
+    assert.deepEqual(await partsOf('a:', 3), ['bob,ann'])
+    assert.equal(
+      (await audit.listPart({ subject: 'a:', limit: 1 }, 2)).end,
+      undefined,
+      'a full page has its own cursor',
+    )
+  })
+
   it('tells an upload of several files once, and names whoever adds files to it', async () => {
     await publish('ann', 'b:lib')
     await add('ann', 'b:lib', 'pom')

@@ -61,6 +61,7 @@ describe('the search for files in Postgres', () => {
       { kind: 'hold', package: 'cached-pad', version: '1.0', file: fileAt('pool/cached.deb') },
       { kind: 'hold', package: 'other', version: '3.0', file: fileAt('pool/other.deb') },
     ])
+    for (let i = 10; i < 70; i++) await fill(`f-${i}`, {}, [published(i % 20 === 0 ? 'needle' : 'hay', '7')])
     const steps = [
       grant('anonymous', 'c-partly', { path: 'right-pad/' }),
       grant('anonymous', 'd-denied', { path: 'left-pad/', effect: 'deny', actions: [], denied: ['read'] }),
@@ -91,6 +92,24 @@ describe('the search for files in Postgres', () => {
     } while (next !== null)
     return all
   }
+
+  it('a partial search answers when its time is up, and its pages together have every file once', async (t) => {
+    let nowMs = 0
+    t.mock.method(performance, 'now', () => nowMs)
+    const findFiles: FindFiles = (question) => {
+      nowMs += 1000
+      return fileSearchIn(database.pool)(question)
+    }
+    const open = (record: RepositoryRecord) => new RecordedRepository(record, state, new MemoryBlobs())
+    const first = (terms: Partial<SearchQuery>) =>
+      searchArtifacts({ metadata: state, gate, open, findFiles }, gate.anonymous, { ...terms, limit: 100 })
+    const { found, next, progress } = await first({ path: '*nothing', partial: 'true' })
+    assert.deepEqual([found, typeof next, progress], [[], 'string', { done: 25, total: 64 }])
+    assert.deepEqual(await first({ path: '*nothing' }), { found: [], next: null })
+    const needles = [20, 40, 60].map((i) => `f-${i} needle/7`)
+    for (const limit of [1, 100])
+      assert.deepEqual(await search({ path: '*eedle/7', partial: 'true' }, limit, findFiles), needles)
+  })
 
   const cases: [Partial<SearchQuery>, string[]][] = [
     [{ name: 'LEFT-' }, ['a Left-Pad/1.0', 'a Left-Pad/2.0']],

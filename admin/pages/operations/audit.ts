@@ -34,6 +34,7 @@ const trail: AdminPage = {
       ...periodOf(query),
       after: after ?? undefined,
       limit: '50',
+      partial: 'true',
     })
     const rows = folded(entries.items).map(({ entry, parts }) =>
       row(
@@ -59,7 +60,13 @@ const trail: AdminPage = {
         ]}</div></details>`,
       ])}
 ${listing(
-  table(['What happened', 'When', ''], rows, 'No matching entries.'),
+  (rows.length > 0 || entries.next === null) &&
+    table(
+      ['What happened', 'When', ''],
+      rows,
+      after === null ? 'No matching entries.' : 'No further matching entries.',
+    ),
+  progress(path, wanted, entries),
   pager(path, wanted, entries, after),
   html`<p class="note">Export these entries as <a href="${exported('csv')}" download>CSV</a> or <a href="${exported('jsonl')}" download>JSON lines</a>. <a href="${path}?verify=yes">Verify the hash chain</a> to see that nobody has changed the trail.</p>`,
 )}`,
@@ -96,6 +103,16 @@ function periodOf(query: URLSearchParams): RestQuery {
     since: since === undefined ? undefined : `${since}T00:00:00Z`,
     until: until === undefined ? undefined : `${until}T23:59:59.999Z`,
   }
+}
+
+/** A long search comes in parts. While it has found nothing, the page asks for the next part by itself. */
+function progress(path: string, wanted: RestQuery, entries: z.output<typeof auditList>): Content {
+  const { items, next, searched_back_to: backTo } = entries
+  if (backTo === undefined || next === null) return undefined
+  const searched = html`Searched back to ${moment(backTo, true)}.`
+  if (items.length > 0) return html`<p class="note" role="status">${searched} Older entries may match too.</p>`
+  const link = `${path}?${queryOf({ ...wanted, after: next })}`
+  return html`<p class="note" role="status" hx-get="${link}" hx-trigger="load" hx-target="#list" hx-select="#list" hx-swap="outerHTML">${searched} The search goes on…</p>`
 }
 
 async function chain({ rest, query }: PageContext): Promise<Content> {

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
 import { API } from '../../../protocol/rest/api/reads.js'
 import { auditCheckShape, auditList, type auditShape } from '../../../protocol/rest/shapes/audit.js'
-import { afterNumber, limit, numberedPage } from '../../../protocol/rest/shapes/page.js'
+import { afterNumber, firstPage, limit, partial } from '../../../protocol/rest/shapes/page.js'
 import { typedMoment } from '../../../protocol/rest/shapes/records.js'
 import type { Audit, AuditFilter, AuditRow } from './audit.js'
 import { AuditCheck } from './audit-check.js'
@@ -14,6 +14,9 @@ import { auditSentence } from './audit-sentence.js'
 import { csvLine } from './csv.js'
 
 const COLUMNS = ['id', 'at', 'username', 'action', 'subject', 'outcome', 'remote', 'request_id', 'detail'] as const
+
+/** Postgres compares so many rows in about a tenth of a second. */
+const ROWS_OF_PART = 100_000
 
 const filter = {
   username: z.string().max(128).optional(),
@@ -39,15 +42,18 @@ export function auditEndpoints({ audit }: { audit: Audit }) {
       query: z.strictObject({
         limit,
         after: afterNumber,
+        partial,
         ...filter,
       }),
       reply: auditList,
       handle: async ({ query }) => {
         const before = query.after === undefined ? undefined : Number(query.after)
-        const { items, next } = await numberedPage(query, ({ limit: most }) =>
-          audit.list({ ...filterOf(query), before, limit: most }),
-        )
-        return { items: items.map(auditJson), next }
+        const page = { ...filterOf(query), before, limit: query.limit + 1 }
+        // The other filters have indexes. Those for a package and for a user leave few rows to compare.
+        const isInParts = query.partial === 'true' && query.subject && !query.package && !query.username
+        const { rows, end } = isInParts ? await audit.listPart(page, ROWS_OF_PART) : { rows: await audit.list(page) }
+        const { items, next } = firstPage(rows.map(auditJson), query.limit, ({ id }) => String(id))
+        return end ? { items, next: String(end.id), searched_back_to: end.at } : { items, next }
       },
     }),
     endpoint({

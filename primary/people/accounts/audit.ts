@@ -140,6 +140,25 @@ export class Audit {
     return this.#select(filter, { past: before, limit, order: 'desc' })
   }
 
+  /**
+   * Like `list`, but looks at no more than `most` rows of the trail. `end`: the oldest row that it looked at, if the page is not full and
+   * older rows remain.
+   */
+  async listPart(
+    { before, limit, ...filter }: AuditPage,
+    most: number,
+  ): Promise<{ rows: AuditRow[]; end: Pick<AuditRow, 'id' | 'at'> | undefined }> {
+    await this.#completed()
+    const older = before === undefined ? '' : `where (at, id) < (select at, id from audit where id = ${before})`
+    const { rows: ends } = await this.#pool.query<Pick<Row, 'id' | 'at'>>(
+      `select id, at from audit ${older} order by at desc, id desc offset $1 limit 2`,
+      [most - 1],
+    )
+    const end = ends[0] && ends[1] && { id: Number(ends[0].id), at: ends[0].at.toISOString() }
+    const rows = await this.#select(filter, { past: before, oldest: end?.id, limit, order: 'desc' })
+    return { rows, end: rows.length < limit ? end : undefined }
+  }
+
   /** All matching rows in pages, oldest first. */
   async *find(filter: AuditFilter): AsyncGenerator<AuditRow[], void, undefined> {
     await this.#completed()
@@ -152,10 +171,15 @@ export class Audit {
     }
   }
 
-  /** `past`: id of the last row of the previous page. */
+  /** `past`: id of the last row of the previous page. `oldest`: id of the oldest row to look at. */
   async #select(
     { who, action, subject, repository, package: name, outcome, since, until }: AuditFilter,
-    { past, limit, order }: { past: number | undefined; limit: number; order: 'asc' | 'desc' },
+    {
+      past,
+      oldest,
+      limit,
+      order,
+    }: { past: number | undefined; oldest?: number | undefined; limit: number; order: 'asc' | 'desc' },
   ): Promise<AuditRow[]> {
     // The values are part of the text, because the best index depends on how common each is. The pool plans without parameters.
     const literal = (value: string | number) => pg.escapeLiteral(bounded(String(value)))
@@ -180,6 +204,7 @@ export class Audit {
       )
     const isNext = order === 'asc' ? '>' : '<'
     only(past, (value) => `(at, id) ${isNext} (select at, id from audit where id = ${value})`)
+    only(oldest, (value) => `(at, id) >= (select at, id from audit where id = ${value})`)
     const { rows } = await this.#pool.query<Row>(
       `select ${COLUMNS} from audit where ${conditions.join(' and ')} order by at ${order}, id ${order} limit ${literal(limit)}`,
     )

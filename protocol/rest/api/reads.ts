@@ -231,10 +231,15 @@ function otherReads(reads: ReadOptions) {
       summary: 'Files by name, version, path or checksum in all repositories that you may read',
       access: 'anyone',
       query: searchQuery,
-      reply: pageOf(artifactShape),
+      reply: pageOf(artifactShape).extend({
+        progress: z
+          .object({ done: z.number(), total: z.number() })
+          .optional()
+          .meta({ description: 'With `partial`: the repositories that are searched, if the page has ended early' }),
+      }),
       handle: async ({ query, principal, request }) => {
-        const { found, next } = await searchArtifacts(reads, principal, query, request.signal)
-        return { items: found.map(({ key, file }) => artifactJson(key, file, siteUrl(request))), next }
+        const { found, ...rest } = await searchArtifacts(reads, principal, query, request.signal)
+        return { items: found.map(({ key, file }) => artifactJson(key, file, siteUrl(request))), ...rest }
       },
     }),
     endpoint({

@@ -17,7 +17,7 @@ import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { matches } from '../../runtime/glob.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
-import { after, firstPage, limit } from '../shapes/page.js'
+import { after, firstPage, limit, partial } from '../shapes/page.js'
 
 export const MAX_HOLDERS = 10_000
 
@@ -49,6 +49,8 @@ const MOST = 500_000
 /** The size of further questions to the store, if the files of the first one did not fill a page. */
 const FURTHER_PLACES = 2000
 const PLACES_AT_ONCE = 8
+/** A partial search goes through so many repositories at a time, and begins no further ones after this time. */
+const PART = { repositories: 25, ms: 100 }
 const placeShape = z.tuple([z.string()], z.string())
 
 const term = z.string().min(1).max(1024).optional()
@@ -66,6 +68,7 @@ export const searchQuery = z.strictObject({
   repository: z.string().max(64).optional(),
   after,
   limit,
+  partial,
 })
 export type SearchQuery = z.output<typeof searchQuery>
 
@@ -98,7 +101,7 @@ export async function searchArtifacts(
   principal: Principal,
   query: SearchQuery,
   signal?: AbortSignal,
-): Promise<{ found: SearchHit[]; next: string | null }> {
+): Promise<{ found: SearchHit[]; next: string | null; progress?: { done: number; total: number } }> {
   if (!query.name && !query.version && !query.path && !query.checksum)
     throw new RegistryError('invalid', 'Search for a name, version, path or checksum')
   const terms = termsOf(query)
@@ -126,8 +129,27 @@ export async function searchArtifacts(
   const digest = digestOf(query.checksum)
   const holders = digest && (await over.holders?.(digest))
   const isListed = holders !== undefined && holders.length !== MAX_HOLDERS
-  const files = isListed ? visibleAt(search, left, inOrder(holders, question)) : candidates(search, question)
-  return firstMatches(files, wanted, query.limit)
+  if (isListed) return firstMatches(visibleAt(search, left, inOrder(holders, question)), wanted, query.limit)
+  if (query.partial !== 'true') return firstMatches(candidates(search, question), wanted, query.limit)
+  const unsearched = [...left]
+  const page = await firstMatches(candidatesForAWhile(search, question, unsearched), wanted, query.limit)
+  if (page.next !== null || !unsearched[0]) return page
+  const progress = { done: repositories.length - unsearched.length, total: repositories.length }
+  return { ...page, next: cursorAt([unsearched[0].key]), progress }
+}
+
+/** Takes the repositories that it searches out of `unsearched`. */
+async function* candidatesForAWhile(
+  search: RunningSearch,
+  question: RecordsQuestion,
+  unsearched: RepositoryRecord[],
+): AsyncGenerator<SearchHit[]> {
+  const endMs = performance.now() + PART.ms
+  let { after } = question
+  do {
+    yield* candidates(search, { ...question, repositories: unsearched.splice(0, PART.repositories), after })
+    after = undefined
+  } while (unsearched.length > 0 && performance.now() < endMs)
 }
 
 /** The places that come after the cursor, by repository and path. */

@@ -18,7 +18,9 @@ export const auditShape = z
   })
   .meta({ id: 'AuditEntry' })
 
-export const auditList = pageOf(auditShape)
+export const auditList = pageOf(auditShape).extend({
+  searched_back_to: z.string().optional().meta({ description: 'With `partial`: older rows are not searched yet' }),
+})
 
 export const auditCheckShape = z.object({
   rows: z.number(),

@@ -24,6 +24,12 @@ export const after = z
   .optional()
   .meta({ description: 'Where to go on: `next` of the page before' })
 
+/** For searches that no index can answer. Programs that read only the first page do not send it, and so never take a part for the whole. */
+export const partial = z
+  .enum(['true', 'false'])
+  .optional()
+  .meta({ description: 'true: a long search answers soon with what it has so far, even nothing, and `next` goes on' })
+
 export const pageQuery = z.strictObject({ limit, after })
 
 export function pageOf<T extends z.ZodType>(item: T) {
