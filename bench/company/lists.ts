@@ -156,6 +156,9 @@ async function slowestRow(what: string, timed: readonly TimedRequest[], repeats:
     notes: [
       `Of ${timed.length} different requests, ${late} took more than ${MOST_MS} ms when they were first sent.`,
       `The slowest first answer took ${Math.round(firstOf(coldest))} ms: ${nameOf(coldest)}.`,
+      ...timed
+        .filter((one) => !slowest.includes(one) && Math.min(...one.times) > MOST_MS)
+        .map((one) => `Also took ${Math.round(Math.min(...one.times))} ms or more each time: ${nameOf(one)}.`),
       ...timed.filter((one) => one.isUnavailable).map((one) => `Not measured, since it answered 503: ${nameOf(one)}.`),
     ],
   }

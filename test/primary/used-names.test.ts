@@ -1,7 +1,9 @@
 /** The names that a search for similar ones looks at, read from a real database. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { namesInUse } from '../../primary/protection/who-uses/name-places.js'
 import { UsedNames } from '../../primary/protection/who-uses/used-names.js'
+import { repositoryRecord } from '../contracts/metadata.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 
 describe('the names in use', () => {
@@ -36,6 +38,28 @@ describe('the names in use', () => {
     names.add([...numbered, 'npm c-tool', 'npm c-tool', 'sha256: 11-tool'])
     const added = ['npm a-tool', 'npm b-tool', 'npm c-tool']
     assert.deepEqual(await keysLike(names, 'tool'), ['npm tool', ...added, 'swift old-tool', ...numbered])
+  })
+
+  it('a name is in use if the caller may see only the last of its many versions', async () => {
+    const [hidden, seen] = [repositoryRecord('hidden'), repositoryRecord('seen')]
+    await database.pool.query(
+      `insert into ingredient select case when n < 1300 then $1 else $2 end, 'large', n, 'is', 'npm large', n, '{}'
+       from generate_series(1000, 1300) as n`,
+      [hidden.scope, seen.scope],
+    )
+    const storedIn = async (...records: (typeof seen)[]) => {
+      const repositories = records.map((record) => ({ record, isWhole: true }))
+      const { used } = await namesInUse(
+        { pool: database.pool, lockFiles: { naming: async () => [] } },
+        { repositories, seesFile: () => true, seesLockFile: () => false },
+        [{ key: 'npm large', format: 'npm', name: 'large', likeness: 'name' }],
+        1,
+      )
+      return used.map((one) => one.stored_in)
+    }
+    assert.deepEqual(await storedIn(seen), [['seen']])
+    assert.deepEqual(await storedIn(hidden), [['hidden']])
+    assert.deepEqual(await storedIn(), [])
   })
 
   it('a search goes on with a reading that has failed', async (t) => {

@@ -165,24 +165,28 @@ export async function readDependencies(
   return rows.map(withDetails)
 }
 
-/** Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. */
+/**
+ * Jumps through the index from one occurrence to the next. `distinct` would read every row of a package that everything needs. `most`: the
+ * limit for each key.
+ */
 export async function occurrencesOf(
   db: Queries,
   keys: readonly string[],
   kind: DependencyRelation,
+  most?: number,
 ): Promise<Occurrence[]> {
   if (keys.length === 0) return []
   const next = (from: string) =>
     `select ${PLACE} from ingredient where (${PLACE}) > (${from}) order by ${PLACE} limit 1`
   const { rows } = await db.query<Occurrence>(
     `with recursive found as (
-       select next.* from unnest($1::text[]) as k cross join lateral (${next(`k, $2, '', ''`)}) as next
+       select next.*, 1 as step from unnest($1::text[]) as k cross join lateral (${next(`k, $2, '', ''`)}) as next
        where next.key = k and next.kind = $2
        union all
-       select next.* from found cross join lateral (${next('found.key, found.kind, found.wanted, found.scope')}) as next
-       where next.key = found.key and next.kind = found.kind)
-     table found`,
-    [keys, kind],
+       select next.*, step + 1 from found cross join lateral (${next('found.key, found.kind, found.wanted, found.scope')}) as next
+       where next.key = found.key and next.kind = found.kind and step is distinct from $3::int)
+     select ${PLACE} from found`,
+    [keys, kind, most ?? null],
   )
   return rows
 }
