@@ -5,7 +5,9 @@
  *
  * These requests still grow with the registry, and miss the aim at a million versions:
  * - A search for a `path` that begins with `*`, and one for a `subject` in the audit trail, compare every row until a page is full. An
- *   index of trigrams would need an extension of Postgres, and more space for each version.
+ *   index of trigrams would need an extension of Postgres, and more space for each version. Both can answer in parts, with their progress.
+ *   The bench asks for that, and shows the whole searches in rows of their own.
+ * - `who-uses` for a package with many thousands of versions reads the rows of all its versions, files and tags, in separate queries.
  * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
  * - A node that is cut off reads all its files for a search.
  * - The preview of a retention rule judges one package after another until its page is full, for up to five seconds.
