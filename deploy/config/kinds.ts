@@ -89,7 +89,10 @@ export const bytes: Kind<number> = {
 /** With less, Node ends before it can say why. */
 export const heapBytes: Kind<number> = {
   takes: 'a size of at least 16MiB, such as 500MB or 2GiB',
-  parse: (given) => ((bytesIn(given) ?? 0) >= 16 * 1024 ** 2 ? bytesIn(given) : undefined),
+  parse: (given) => {
+    const size = bytesIn(given) ?? 0
+    return size >= 16 * 1024 ** 2 ? size : undefined
+  },
 }
 
 export const bandwidth: Kind<Bandwidth> = {

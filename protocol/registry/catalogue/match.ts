@@ -31,7 +31,7 @@ const [EXACT, BEGINNING, WORD, PART, KEYWORD, DESCRIPTION] = [0, 1, 2, 3, 4, 5]
 export function matchEntry(entry: SearchedTexts, query: EntryQuery): CatalogueMatch | undefined {
   const { words, licences, keywords, properties, depends, labelled = [], accepts } = query
   if (accepts?.(entry) === false) return undefined
-  const own = keywords.length > 0 || words.length > 0 ? entry.keywords.map((one) => lowercase(one)) : []
+  const own = keywords.length > 0 || words.length > 0 ? entry.keywords.map(lowercase) : []
   if (!keywords.every((one) => own.includes(one))) return undefined
   if (!licences.every((one) => namesLicence(one, entry.licence))) return undefined
   if (!properties.every((one) => hasProperty(entry.properties, one))) return undefined

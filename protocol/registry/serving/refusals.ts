@@ -24,8 +24,7 @@ export function withExplanation(error: unknown, request: HttpRequest, key: strin
 }
 
 /** A node that may not hold all of a repository cannot know that something is missing there. */
-export function asNotHeld(error: unknown, key: string): unknown {
-  if (!(error instanceof RegistryError) || error.kind !== 'missing') return error
+export function asNotHeld(error: RegistryError, key: string): RegistryError {
   const sentence = `${error.message}. This node does not hold all of ${key}, so ask the primary or another node`
   return new RegistryError('missing', sentence, { code: error.code, manualPage: 'nodes/limited-nodes', cause: error })
 }

@@ -279,7 +279,9 @@ export class Registry {
         : this.#answerUnseen(request, address, principal, named))
     } catch (thrown) {
       await this.#countRefusal(thrown, address, isRead(request) ? answered : undefined)
-      const refusal = answered && this.#lacksPartOf(answered.record) ? asNotHeld(thrown, address.key) : thrown
+      const isMissing = thrown instanceof RegistryError && thrown.kind === 'missing'
+      const refusal =
+        isMissing && answered && this.#lacksPartOf(answered.record) ? asNotHeld(thrown, address.key) : thrown
       const error = oldToken && mayBeClosed(thrown, answered) ? oldToken : refusal
       const explained = withExplanation(
         answered || address === sent ? error : (refusalOfPath(sent.rest) ?? error),
