@@ -141,7 +141,8 @@ function chooseRepositories(
 ): VisibleRepository[] {
   const wanted = named.map((key) => {
     const repository = found.find((one) => one.key === key)
-    if (!repository) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
+    if (!repository)
+      throw new RegistryError('missing', `There is no repository ${key} that you may see and that the join key allows`)
     return repository
   })
   return formats.filter(hasEnvironment).flatMap(({ name }) => {

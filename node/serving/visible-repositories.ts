@@ -1,6 +1,6 @@
 /**
- * The repositories that somebody may see, for `cairn run`, which runs in the node's process and chooses among them before its command
- * starts. The pages of the REST list would take several times as long in a registry with thousands.
+ * The repositories that somebody may see and that this node may hold, for `cairn run`, which runs in the node's process and chooses among
+ * them before its command starts. The pages of the REST list would take several times as long in a registry with thousands.
  */
 import { formats } from '../../formats/index.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
@@ -17,16 +17,23 @@ export interface VisibleRepository extends Pick<RepositoryRecord, 'key' | 'forma
   mirrored_site: MirroredSite | undefined
 }
 
+interface VisibleRepositoryParts {
+  state: Pick<Metadata, 'repositories'>
+  gate: Gate
+  holds: (record: RepositoryRecord) => boolean
+  removal: Pick<NodeRemoval, 'refuse'>
+}
+
 /** In the order of their keys. Their members include those that the holder of the token may not see. Throws what the gate throws. */
 export async function visibleRepositories(
-  { state, gate, removal }: { state: Pick<Metadata, 'repositories'>; gate: Gate; removal: Pick<NodeRemoval, 'refuse'> },
+  { state, gate, holds, removal }: VisibleRepositoryParts,
   token: string | undefined,
 ): Promise<VisibleRepository[]> {
   removal.refuse()
   const principal = token === undefined ? gate.anonymous : await gate.authenticate(`Bearer ${token}`, '127.0.0.1')
   return state
     .repositories()
-    .filter((record) => gate.sees(principal, record))
+    .filter((record) => holds(record) && gate.sees(principal, record))
     .map((record) => ({
       key: record.key,
       format: record.format,

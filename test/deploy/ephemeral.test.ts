@@ -63,7 +63,8 @@ describe('cairn run', () => {
 
   it('reports an unknown repository without running the command', async () => {
     const { code, out, err } = await run('console.log("ran")', '--repository', 'nowhere')
-    assert.deepEqual([code === 0, out, err], [false, '', 'cairn: There is no repository nowhere that you may see\n'])
+    const refusal = 'cairn: There is no repository nowhere that you may see and that the join key allows\n'
+    assert.deepEqual([code === 0, out, err], [false, '', refusal])
   })
 
   it('explains what to do when the join key is used up', async () => {

@@ -128,6 +128,15 @@ describe('a new node of a large fleet', () => {
     await assert.rejects(keys('unknown'), { kind: 'unauthenticated' })
   })
 
+  it('does not offer `cairn run` a repository that its node may not hold', async () => {
+    const { part } = await join({ onlyBorrows: true }, {}, ['mirror', 'py'])
+    const offered = await part.visibleRepositories(undefined)
+    assert.deepEqual(
+      offered.map(({ key }) => key),
+      ['mirror', 'py'],
+    )
+  })
+
   it('shows new versions and obeys new blocks for packages that it has served before', async () => {
     await publish({ name: 'moving', version: '1.0.0' })
     const node = await join({ onlyBorrows: true })

@@ -9,6 +9,7 @@ import { RegistryError } from '../../runtime/errors.js'
 import { Best } from './best.js'
 import type { Catalogue } from './catalogue.js'
 import { fold } from './match.js'
+import { composed } from './query.js'
 import { findEntries } from './scan.js'
 import { copied } from './trigram-index.js'
 import { ignoreRefusal } from './view.js'
@@ -49,7 +50,7 @@ export async function searchForClient(
 
 /** Each word is compared with every package until one does not match, so a word that is repeated a thousand times must count once. */
 function distinct(words: readonly string[]): string[] {
-  return [...new Set(words.map(fold))]
+  return [...new Set(words.map((word) => fold(composed(word))))]
 }
 
 async function usable(

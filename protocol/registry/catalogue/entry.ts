@@ -8,6 +8,7 @@ import type { SearchedTexts } from '../../format/client-search.js'
 import type { Format } from '../../format/format.js'
 import { shownLicence } from '../../runtime/licences/normal.js'
 import { newestOf } from './newest.js'
+import { composed } from './query.js'
 import type { ReadPackage } from './reader.js'
 
 export interface CatalogueEntry extends SearchedTexts {
@@ -65,9 +66,9 @@ export function describePackage(
       modified: lastPublish(entry.modified, versions),
       published: newest.record.publishedAt,
       licence: shownLicence(facts.licence ?? '').slice(0, MAX_WORD),
-      keywords: (facts.keywords ?? []).slice(0, MAX_WORDS),
+      keywords: (facts.keywords ?? []).slice(0, MAX_WORDS).map(composed),
       properties: [...properties].slice(0, MAX_WORDS),
-      description: (facts.description ?? '').slice(0, MAX_DESCRIPTION),
+      description: composed((facts.description ?? '').slice(0, MAX_DESCRIPTION)),
       labels: facts.labels ?? [],
       written: facts.name,
     }),

@@ -62,10 +62,10 @@ export function parseQuery(text: string): CatalogueQuery {
     } else words.push(lowercase(term))
   }
   return {
-    words,
+    words: words.map(composed),
     version,
     licences: lower('licence'),
-    keywords: lower('keyword'),
+    keywords: lower('keyword').map(composed),
     depends: valuesOf('depends'),
     properties: lower('property'),
     file,
@@ -76,6 +76,11 @@ export function parseQuery(text: string): CatalogueQuery {
 /** Every character keeps its position. Only İ has a longer lowercase form, so it becomes a plain i. */
 export function lowercase(text: string): string {
   return text.replaceAll('İ', 'i').toLowerCase()
+}
+
+/** A letter and its accent can be one character or two. Entries and queries have the first form. */
+export function composed(text: string): string {
+  return text.normalize('NFC')
 }
 
 /** What the name of a file says about the package that it belongs to, in lowercase. undefined: nothing. */

@@ -168,6 +168,17 @@ describe('a search with the index', () => {
     await fleet.configure([grant('bob', 'team', { path: 'tool/-/2.', effect: 'deny', actions: [], denied: ['read'] })])
     assert.deepEqual(await found(), [1, 0])
   })
+
+  it('finds an accented letter whether the text or the query has it as one character or as two', async (t) => {
+    const fleet = await MemoryFleet.open()
+    t.after(() => fleet.close())
+    const { scope } = await fleet.repository('team', 'npm')
+    const spellings = { one: 'caf\u00e9', two: 'cafe\u0301' }
+    for (const [name, description] of Object.entries(spellings))
+      await fleet.ledger.commit({ scope, steps: [npmVersion(name, '1.0.0', { description })], by: 'test' })
+    await fleet.catalogue.settled()
+    for (const q of Object.values(spellings)) assert.equal((await searcher(fleet)(undefined, { q })).items?.length, 2)
+  })
 })
 
 describe('indexed lines', () => {
