@@ -2,8 +2,7 @@
 import { join, resolve } from 'node:path'
 import type { Context } from '../bench.js'
 import { commit } from '../machine.js'
-import { runs } from '../projects/project.js'
-import { PROGRAM } from '../rig/cairn.js'
+import { PROGRAM, programOf } from '../rig/cairn.js'
 import { inputsFolder } from '../rig/inputs.js'
 import { type Office, office } from '../rig/office.js'
 import { Rig } from '../rig/rig.js'
@@ -47,12 +46,6 @@ export async function officeSetup(context: Context): Promise<OfficeSetup | { mis
   const closed = new AbortController()
   context.rig.onClose(async () => closed.abort())
   return { ...context, network, replay, inputs, program, roundTripMs, isTunnelled, conditions, signal: closed.signal }
-}
-
-/** A checkout builds its program when it is run after a change. */
-async function programOf(checkout: string): Promise<string> {
-  await runs(process.execPath, ['deploy/start.mjs', '--version'], { cwd: checkout })
-  return join(checkout, 'dist', 'deploy', 'cairn.js')
 }
 
 /** Gives `work` a new primary, with a new node in each of the first `nodes` offices, and ends them afterwards. */

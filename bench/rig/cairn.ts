@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { fleetPortOf } from '../../deploy/config/parts.js'
+import { runs } from '../projects/project.js'
 import { type RigProcess, start } from './child.js'
 import { untilMeshed, untilSettled } from './fleet-state.js'
 import { freeBase } from './ports.js'
@@ -20,6 +21,8 @@ export interface CairnOptions {
   dir?: string
   /** The administrator's password. Default: a random one. */
   password?: string
+  /** Default: that of this checkout. */
+  program?: string
 }
 
 /** A directory and ports; the same site can be started again. */
@@ -32,6 +35,7 @@ export interface CairnSite {
   edges: string[]
   env: NodeJS.ProcessEnv
   password: string
+  program: string
 }
 
 export interface Cairn extends CairnSite {
@@ -48,11 +52,17 @@ export interface Cairn extends CairnSite {
 
 export const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
 
+/** Builds another checkout, and returns its program. */
+export async function programOf(checkout: string): Promise<string> {
+  await runs(process.execPath, ['deploy/start.mjs', '--version'], { cwd: checkout })
+  return join(checkout, 'dist', 'deploy', 'cairn.js')
+}
+
 /** Long, because the primary first signs all records that `fill` added. */
 const START_MS = 900_000
 
 async function site(rig: Rig, options: CairnOptions): Promise<CairnSite> {
-  const { nodes, env = {}, password = randomBytes(12).toString('hex') } = options
+  const { nodes, env = {}, program = PROGRAM, password = randomBytes(12).toString('hex') } = options
   const dir = options.dir ?? join(await rig.directory(), 'data')
   const port = await freeBase(nodes + 1)
   const url = (i: number) => `http://127.0.0.1:${port + i}`
@@ -64,13 +74,15 @@ async function site(rig: Rig, options: CairnOptions): Promise<CairnSite> {
     edges: Array.from({ length: nodes }, (_, i) => url(i + 1)),
     env: { ...process.env, CAIRN_ADMIN_PASSWORD: password, CAIRN_LOG_LEVEL: 'warn', ...env },
     password,
+    program,
   }
 }
 
 /** Returns when every part answers /ready. */
-export async function up(rig: Rig, { dir, port, nodes, primary, edges, env }: CairnSite): Promise<RigProcess> {
+export async function up(rig: Rig, place: CairnSite): Promise<RigProcess> {
+  const { dir, port, nodes, primary, edges, env, program } = place
   rig.onClose(() => killFamily(dir))
-  const args = [PROGRAM, 'up', '--no-mirrors', '--nodes', String(nodes), '--port', String(port), '--data', dir]
+  const args = [program, 'up', '--no-mirrors', '--nodes', String(nodes), '--port', String(port), '--data', dir]
   const child = await start(rig, process.execPath, args, { env })
   await untilReady(
     child,
@@ -88,7 +100,7 @@ export async function startCairn(rig: Rig, options: CairnOptions): Promise<Cairn
 }
 
 /** Starts Cairn with the data of an earlier start, on new ports. */
-export async function resumeCairn(rig: Rig, options: Required<CairnOptions>): Promise<Cairn> {
+export async function resumeCairn(rig: Rig, options: Required<Omit<CairnOptions, 'program'>>): Promise<Cairn> {
   const place = await site(rig, options)
   for (let i = 1; i <= place.nodes; i++) await pointAtPrimary(join(place.dir, `node-${i}`, 'identity.json'), place)
   return signedIn(place, await up(rig, place))

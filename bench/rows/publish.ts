@@ -14,10 +14,14 @@
  *
  * Followers gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The row of processor time waits for
  * all of it. It has no limit, since it depends on the processor.
+ *
+ *     PUBLISH_BEFORE=DIR   also measures the program of that checkout, and adds rows that compare the two
  */
+import { resolve } from 'node:path'
 import type { Bench, Context, Measured, Row } from '../bench.js'
 import type { SendReport } from '../load/put.js'
-import { type Cairn, startCairn } from '../rig/cairn.js'
+import { commit } from '../machine.js'
+import { type Cairn, PROGRAM, programOf, startCairn } from '../rig/cairn.js'
 import { load } from '../rig/load.js'
 import { startNginx } from '../rig/nginx.js'
 import { secondsByRole, untilPrimaryIdle } from '../rig/primary-time.js'
@@ -50,23 +54,46 @@ interface Destination {
 /** Sends one round of requests to a registry, and returns what was acknowledged. */
 type Send = (to: Destination, round: number) => Promise<SendReport>
 
-/** Each part has a new primary, so that it inherits no background work. `CAIRN_BENCH_PARTS` selects parts. */
-const PARTS: Record<string, (context: Context, cairn: Cairn) => Promise<Row>> = {
-  npm: besideVerdaccio,
-  put: besideNginx,
-  processor: processorTime,
+interface PublishPart {
+  measure(context: Context, cairn: Cairn): Promise<Row>
+  /** The limit of its figure ÷ that of the earlier checkout. */
+  gain?: Measured['must']
+}
+
+/** `CAIRN_BENCH_PARTS` selects parts. */
+const PARTS: Record<string, PublishPart> = {
+  npm: { measure: besideVerdaccio },
+  put: { measure: besideNginx, gain: { be: 'at least', value: 2 } },
+  processor: { measure: processorTime, gain: { be: 'at most', value: 0.667 } },
 }
 
 async function run(context: Context): Promise<Row[]> {
-  const chosen = process.env.CAIRN_BENCH_PARTS?.split(',') ?? Object.keys(PARTS)
+  const { CAIRN_BENCH_PARTS: names, PUBLISH_BEFORE: before } = process.env
+  const chosen = Object.entries(PARTS).filter(([name]) => names?.split(',').includes(name) ?? true)
+  const earlier = before ? await programOf(resolve(before)) : undefined
   const rows: Row[] = []
-  for (const [name, part] of Object.entries(PARTS)) {
-    if (!chosen.includes(name)) continue
-    const cairn = await startCairn(context.rig, { nodes: 0 })
-    rows.push(await part(context, cairn))
-    await cairn.process.stop()
+  for (const [name, part] of chosen) {
+    context.say(name)
+    const now = await measureAlone(context, part, PROGRAM)
+    rows.push(now)
+    if (earlier) rows.push(gainOf(part, now, await measureAlone(context, part, earlier)))
   }
-  return rows
+  return before ? rows.map((row) => ({ ...row, section: `beside ${commit(before)}` })) : rows
+}
+
+/** Each measurement has a new primary, so that it inherits no background work. */
+async function measureAlone(context: Context, { measure }: PublishPart, program: string): Promise<Row> {
+  const cairn = await startCairn(context.rig, { nodes: 0, program })
+  const row = await measure(context, cairn)
+  await cairn.process.stop()
+  return row
+}
+
+function gainOf({ gain }: PublishPart, now: Row, before: Row): Row {
+  const what = `${now.what}, ÷ before`
+  if ('skipped' in now || 'skipped' in before) return { what, skipped: 'one of the two was not measured' }
+  const raw = Object.fromEntries(Object.entries(before.raw).map(([name, figures]) => [`${name} before`, figures]))
+  return { what, value: now.value / before.value, unit: 'x', ...(gain && { must: gain }), raw, notes: [] }
 }
 
 async function besideVerdaccio(context: Context, cairn: Cairn): Promise<Row> {
