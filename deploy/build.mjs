@@ -78,8 +78,19 @@ const [{ metafile }] = await Promise.all([
   build({ ...bundle, external: NOT_BUNDLED, plugins: [levelBinary] }),
   buildSmallClient(bundle),
 ])
+for (const path of Object.keys(metafile.outputs)) if (path.endsWith('.js')) escapeWideCharacters(resolve(root, path))
 writeFileSync(join(outdir, 'bundled.json'), JSON.stringify(bundledPackages(metafile)))
 writeFileSync(join(outdir, 'program', 'digest'), digestOfCode(join(outdir, 'program')))
+
+/**
+ * V8 keeps a file's source in memory, with two bytes for each character if a single one needs that. esbuild leaves such characters in
+ * comments, regular expressions and tagged templates. An escape means the same there, except after `String.raw`.
+ */
+function escapeWideCharacters(path) {
+  const source = readFileSync(path, 'utf8')
+  const escaped = (found) => (found.length > 1 ? found : `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  if (/[\u0100-\uffff]/.test(source)) writeFileSync(path, source.replace(/\\.|[\u0100-\uffff]/g, escaped))
+}
 
 /** Tells two builds of one version apart. What one of them has rendered, the other does not use: see kept-indexes.ts. */
 function digestOfCode(folder) {
