@@ -10,6 +10,7 @@ import type { Digest } from '../../protocol/contract/records/files.js'
 import { GivingWay } from '../../protocol/runtime/giving-way.js'
 import type { VaultManifest } from './contents/manifest.js'
 import { isPackPath, keyOfPack, prunePack } from './contents/sealed-packs.js'
+import { NeededPaths } from './needed-paths.js'
 import type { ListedVaultFile } from './place/files.js'
 import { withVaultLock } from './place/lock.js'
 import { blobPath, listPath, manifestPath, rowsPath, timeOf, type Vault } from './vault.js'
@@ -84,7 +85,7 @@ export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: Abort
       // A part is a range of digests, so most packs of a full backup belong to a single one.
       const isInPart = (path: string) => (Number.parseInt(path.slice(-64, -60), 16) * parts) >> 16 === part
       const needed = await neededBy(vault, manifests, isInPart, pace)
-      const stays = (path: string) => !isInPart(path) || needed.has(short(path))
+      const stays = (path: string) => !isInPart(path) || needed.has(path)
       if (part === 0) for (const id of report.removed) await vault.files.delete(manifestPath(id))
       // An interrupted run leaves files that nobody needs; the next one finds them.
       await vault.files.settle()
@@ -116,9 +117,9 @@ async function neededBy(
   manifests: readonly VaultManifest[],
   isInPart: (path: string) => boolean,
   pace: GivingWay,
-): Promise<Set<string>> {
-  const needed = new Set<string>()
-  const add = (path: string) => isInPart(path) && needed.add(short(path))
+): Promise<NeededPaths> {
+  const needed = new NeededPaths()
+  const add = (path: string) => isInPart(path) && needed.add(path)
   const lists = new Set<string>()
   for (const { key, keys, tables, blobs } of manifests) {
     for (const chunk of [keys, ...tables.flatMap(({ chunks }) => chunks)]) add(rowsPath(key, chunk))
@@ -135,9 +136,4 @@ async function neededBy(
     }
   }
   return needed
-}
-
-/** Names a path by its beginning and 16 bytes of its digest. */
-function short(path: string): string {
-  return path.slice(0, 18) + Buffer.from(path.slice(-64, -32), 'hex').toString('latin1')
 }
