@@ -16,6 +16,8 @@ import { exceptionsInWords, type Policy, type RuleSubject, ruleInWords, USUAL_RU
 import { card, sentences } from './sections.js'
 
 const PER_PAGE = 100
+/** A page has all the versions of its last package, which may be thousands. */
+const MOST_ROWS = 1000
 
 /** The rules of a repository or of a project. */
 interface RuleOwner {
@@ -149,18 +151,26 @@ async function preview(draft: URLSearchParams, owner: RuleOwner, context: PageCo
   const key = owner.repositories.find((one) => one === draft.get('in')) ?? owner.repositories[0]
   if (key === undefined) return [rules, actions()]
   const after = query.get('after')
-  const asked = { [owner.field]: policy, limit: PER_PAGE, ...(after === null ? {} : { after }) }
+  const asked = { [owner.field]: policy, limit: PER_PAGE, with_progress: true, ...(after === null ? {} : { after }) }
   const found = await rest.ask(api`/repositories/${key}/retention/preview`, victimList, asked)
-  const rows = found.items.map((one) =>
-    row(
-      html`${one.package} ${nameOf(one)}${one.tags.filter((tag) => tag !== nameOf(one)).map((tag) => html` <span class="tag">${tag}</span>`)}`,
-      bytes(one.bytes),
-      one.rule,
-      ago(one.published_at, nowMs),
-    ),
-  )
   const noun = owner.subject === 'none' || owner.subject === 'copies' ? 'file' : 'version'
-  const [amount, freed] = [count(rows.length, noun), bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))]
+  if (found.still_looking) {
+    const again = `${path}?${queryOf({ ...Object.fromEntries(draft), after: after ?? undefined })}`
+    return [rules, stillLooking(again, count(found.still_looking.count, noun))]
+  }
+  const rows = found.items
+    .slice(0, MOST_ROWS)
+    .map((one) =>
+      row(
+        html`${one.package} ${nameOf(one)}${one.tags.filter((tag) => tag !== nameOf(one)).map((tag) => html` <span class="tag">${tag}</span>`)}`,
+        bytes(one.bytes),
+        one.rule,
+        ago(one.published_at, nowMs),
+      ),
+    )
+  const amount = count(found.items.length, noun)
+  const freed = bytes(found.items.reduce((sum, one) => sum + one.bytes, 0))
+  const unlisted = found.items.length - rows.length
   const whole =
     rows.length === 0
       ? `Nothing in ${key} would go today. The rules run daily, and remove what has become old enough.`
@@ -170,7 +180,13 @@ async function preview(draft: URLSearchParams, owner: RuleOwner, context: PageCo
       html`<p class="note">${node} has not reported its downloads${since !== null && html` since ${moment(since)}`}. Meanwhile, rules about downloads keep all that it may serve; other rules work as usual.</p>`,
   )
   return html`${rules}
-<p class="effect" role="status">${found.next === null && after === null ? whole : `On this page: ${amount} in ${key}, ${freed}.`} ${owner.subject === 'copies' ? 'A removed copy is fetched again when somebody wants it.' : `What rules remove can be restored for ${count(found.restore_days, 'day')}.`}</p>
+<div id="outcome"><p class="effect" role="status">${found.next === null && after === null ? whole : `On this page: ${amount} in ${key}, ${freed}.`} ${owner.subject === 'copies' ? 'A removed copy is fetched again when somebody wants it.' : `What rules remove can be restored for ${count(found.restore_days, 'day')}.`}</p>
 ${silent}${actions()}
-${rows.length > 0 && table(['Would go', numbers('Frees'), 'By rule', 'Published'], rows, '')}${pager(path, Object.fromEntries(draft), found, after)}`
+${rows.length > 0 && table(['Would go', numbers('Frees'), 'By rule', 'Published'], rows, '')}
+${unlisted > 0 && html`<p class="note">The table leaves out ${count(unlisted, `more ${noun}`)}.</p>`}${pager(path, Object.fromEntries(draft), found, after)}</div>`
+}
+
+/** With scripts, this asks again and replaces only itself, so a late answer cannot cover the preview of newer rules. */
+function stillLooking(again: string, amount: string): Content {
+  return html`<div id="outcome" hx-get="${again}" hx-trigger="load" hx-select="#outcome" hx-swap="outerHTML"><p class="note" role="status">The preview is still looking, and has reached ${amount}. <a href="${again}">Show its result</a></p></div>`
 }

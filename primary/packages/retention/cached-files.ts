@@ -44,6 +44,8 @@ export interface UnusedPage {
   /** The page has the paths after `from`, up to `to`. */
   from: string
   to: string
+  /** The number of its files. */
+  read: number
   unused: UnusedFile[]
 }
 
@@ -79,7 +81,7 @@ export class CachedFiles {
       })
       const to = files.at(-1)?.path
       if (to === undefined) return
-      yield { from, to, unused }
+      yield { from, to, read: files.length, unused }
       if (files.length < PAGE) return
       from = to
     }

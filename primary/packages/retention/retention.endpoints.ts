@@ -17,7 +17,8 @@ import { RegistryError } from '../../../protocol/runtime/errors.js'
 import type { Jobs } from '../../jobs/jobs.js'
 import { seenBy, type UsageEndpointsParts } from '../../storage/usage/usage.endpoints.js'
 import type { Repositories } from '../repositories/repositories.js'
-import type { Retentions } from './retentions.js'
+import type { Preview, Retentions } from './retentions.js'
+import { type PreviewProgress, RunningPreviews } from './running-previews.js'
 
 const PATH = `${API}/repositories/{key}/retention` as const
 
@@ -43,6 +44,7 @@ export function retentionEndpoints({
   restoreDays,
   ...seeing
 }: RetentionEndpointsParts) {
+  const running = new RunningPreviews<Preview>()
   return [
     endpoint({
       name: 'retention.get',
@@ -80,6 +82,9 @@ export function retentionEndpoints({
         project_policy: policyShape.optional().meta({ description: 'Instead of the rules of its project' }),
         after: z.string().max(4096).optional(),
         limit: z.number().int().min(1).max(10_000).default(1000),
+        with_progress: z.boolean().optional().meta({
+          description: 'A long preview answers with `still_looking`, and goes on. Repeat the request for its result',
+        }),
       }),
       reply: victimList,
       handle: async ({ repository, body, principal }) => {
@@ -87,13 +92,15 @@ export function retentionEndpoints({
         const [policy, projectPolicy] = [body.policy, body.project_policy].map(
           (given) => given && (policyOf(given) ?? { keepTags: [], keepPackages: [], rules: [] }),
         )
-        const { items, next, silentNodes } = await retentions.preview(repository, {
-          policy,
-          projectPolicy,
-          after: from,
-          limit: most,
-          seen: seenBy(principal, seeing),
-        })
+        const options = { policy, projectPolicy, after: from, limit: most, seen: seenBy(principal, seeing) }
+        const start = (progress: PreviewProgress) => retentions.preview(repository, { ...options, progress })
+        const question = [repository.scope, repository.retention, body, principal.name, principal.token?.id]
+        const answer = body.with_progress
+          ? await running.ask(JSON.stringify(question), start)
+          : { result: await start({ count: 0 }) }
+        if ('count' in answer)
+          return { items: [], next: from ?? '', still_looking: answer, silent_nodes: [], restore_days: restoreDays }
+        const { items, next, silentNodes } = answer.result
         return {
           items: items.map(({ package: name, label, tags, publishedAt, rule, bytes, path }) => {
             return { package: name, version: label, tags: [...tags], published_at: publishedAt, rule, bytes, path }

@@ -8,6 +8,7 @@ import { type RestoreParts, restoreVersion } from '../repositories/restore.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'
 import { type Removal, type RemovalFilter, Removals } from './removals.js'
 import { BY, existing, type RetentionRun } from './run.js'
+import type { PreviewProgress } from './running-previews.js'
 import type { SilentNode } from './uses.js'
 import { policiesOf, type Victim, Victims, type VictimsParts } from './victims.js'
 
@@ -34,6 +35,7 @@ export interface PreviewOptions {
   limit: number
   /** Repositories that the reader may see. undefined: all. */
   seen?: readonly RepositoryRecord[] | undefined
+  progress?: PreviewProgress
 }
 
 export interface Preview {
@@ -62,7 +64,7 @@ export class Retentions {
 
   /** What the rules would remove now, without removing anything. */
   async preview(record: RepositoryRecord, options: PreviewOptions): Promise<Preview> {
-    const { policy, projectPolicy, after, limit } = options
+    const { policy, projectPolicy, limit } = options
     const own = policy ? { ...record, retention: policy } : record
     const policies = projectPolicy
       ? [...policiesOf({ ...own, project: undefined }, this.#parts.metadata), projectPolicy]
@@ -72,7 +74,7 @@ export class Retentions {
     const items: Foreseen[] = []
     const found =
       record.type === 'remote'
-        ? this.#foreseenFiles(record, policies, after)
+        ? this.#foreseenFiles(record, policies, options)
         : this.#foreseen(record, policies, options)
     for await (const { cursor, some } of found) {
       items.push(...some.map((one) => ({ ...one, cursor })))
@@ -146,22 +148,26 @@ export class Retentions {
   async *#foreseen(
     record: RepositoryRecord,
     policies: readonly RetentionPolicy[],
-    { after, seen }: PreviewOptions,
+    { after, seen, progress = { count: 0 } }: PreviewOptions,
   ): AsyncGenerator<{ cursor: string; some: Omit<Victim, 'steps'>[] }> {
     // Somebody waits for a preview, so it lets other requests in, but does not rest.
     const pace = new GivingWay(undefined, WITHOUT_RESTS)
     const search = await Victims.in({ ...this.#parts, removals: this.#removals, seen, pace }, record, policies)
     if (!search) return
-    for await (const { package: cursor, victims } of search.all(after, PREVIEWED_AT_ONCE))
+    const onBegun = (versions: number) => {
+      progress.count += versions
+    }
+    for await (const { package: cursor, victims } of search.all(after, PREVIEWED_AT_ONCE, onBegun))
       yield { cursor, some: victims.map(({ steps: _, ...victim }) => victim) }
   }
 
   async *#foreseenFiles(
     record: RepositoryRecord,
     policies: readonly RetentionPolicy[],
-    after: string | undefined,
+    { after, progress = { count: 0 } }: PreviewOptions,
   ): AsyncGenerator<{ cursor: string; some: Omit<Victim, 'steps'>[] }> {
-    for await (const { to: cursor, unused } of this.#cached.unused(record, policies, after)) {
+    for await (const { to: cursor, read, unused } of this.#cached.unused(record, policies, after)) {
+      progress.count += read
       const some = (await this.#cached.stillStored(record, unused)).map(({ rule, file }) => {
         const { package: name, version, publishedAt, path, size } = file
         return { package: name, version, label: version, tags: [], publishedAt, rule, bytes: size, path }

@@ -125,12 +125,15 @@ export class Victims {
 
   /**
    * Packages that lose nothing are included, so that the caller knows how far the search is. `atOnce`: the number of packages that are
-   * judged together, and so share their queries.
+   * judged together, and so share their queries. `onBegun` gets the number of their versions.
    */
-  async *all(after?: string, atOnce = 1): AsyncGenerator<PackageVictims> {
+  async *all(after?: string, atOnce = 1, onBegun?: (versions: number) => void): AsyncGenerator<PackageVictims> {
     for (let last = after; ;) {
       const packages = await this.#repository.packages({ limit: PAGE, ...(last === undefined ? {} : { after: last }) })
-      for (const group of groupsOf(packages, atOnce)) yield* await Promise.all(group.map(({ name }) => this.of(name)))
+      for (const group of groupsOf(packages, atOnce)) {
+        onBegun?.(group.reduce((sum, { versions }) => sum + versions, 0))
+        yield* await Promise.all(group.map(({ name }) => this.of(name)))
+      }
       last = packages.at(-1)?.name
       if (packages.length < PAGE) return
     }

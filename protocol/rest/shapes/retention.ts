@@ -76,6 +76,9 @@ const removalShape = z
 export const victimList = z.object({
   items: z.array(victimShape),
   next: z.string().nullable().meta({ description: 'A page can be short, and even empty, before the last one' }),
+  still_looking: z.object({ count: z.number() }).optional().meta({
+    description: 'Only with `with_progress`: there is no result yet. `count`: the versions or files taken up so far',
+  }),
   silent_nodes: z
     .array(z.object({ node: z.string(), since: time.nullable() }))
     .meta({ description: 'Until they report their downloads, everything that they may serve counts as used' }),
