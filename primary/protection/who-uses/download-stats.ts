@@ -38,14 +38,23 @@ export type CountedWay = DownloadWay & { members?: readonly string[] }
 
 /** Stands for every version of a package that holds revisions. No format has such a version. */
 const ALL_REVISIONS = '/'
-/** The files of each package are read once, however many of its versions are asked about. The parameters come from `fileOwnersOf`. */
+/** Few files have the same digest as their version, so the index of versions finds them at once. */
+const IS_DIGEST = "starts_with(v, 'sha256:')"
+/** The files of any other package are read once, however many of its versions are asked about. The parameters come from `fileOwnersOf`. */
 const FILES = `unnest($1::text[], $2::text[], $3::text[]) with ordinality as t(s, p, v, i)
   join (
-    select * from (
-      select distinct s, p, v = '${ALL_REVISIONS}' as is_whole from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v)
+    (select s, p, path, digest, v from (
+      select distinct s, p, v = '${ALL_REVISIONS}' as is_whole from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v) where not ${IS_DIGEST}
     ) as package cross join lateral (
       select name as path, digest, case when is_whole then '${ALL_REVISIONS}' else value::json ->> 'version' end as v from record
-      where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0
+      where kind = 'file' and until is null and scope = s and value::json ->> 'package' = p offset 0) as file offset 0)
+    union all
+    (select s, p, path, digest, v from (
+      select distinct s, p, v from unnest($1::text[], $2::text[], $3::text[]) as t(s, p, v) where ${IS_DIGEST}
+    ) as image cross join lateral (
+      select name as path, digest, value from record
+      where kind = 'file' and until is null and scope = s and left(value::json ->> 'version', 16) = left(v, 16) offset 0) as file
+    where value::json ->> 'package' = p and value::json ->> 'version' = v offset 0)
   ) as file using (s, p, v)`
 const WAYS = `join (
     select s, array_agg(way) as ways, array_agg(last_day) as last_days, array_agg(members) as members
