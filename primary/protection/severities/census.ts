@@ -28,6 +28,8 @@ export interface CensusParts {
 }
 
 const BRIEF_WAIT_MS = 2000
+/** The least that a count takes, which is assumed until one has ended. */
+const MS_PER_REPOSITORY = 1
 /** A count that takes longer than QUICK_MS is followed by a rest of REST times its excess. */
 const [QUICK_MS, REST] = [500, 30]
 const NOT_READING = 'The contents are not read, because CAIRN_READ_IMAGES is off'
@@ -73,7 +75,8 @@ export class SeverityCensus {
     const asked = this.#basis
     const renewed = this.renew()
     // In a large registry, the wait would end before the count does.
-    if (this.#takenMs < BRIEF_WAIT_MS) await Promise.race([renewed, delay(BRIEF_WAIT_MS, undefined, { ref: false })])
+    const expectedMs = this.#takenMs || this.#parts.metadata.repositories().length * MS_PER_REPOSITORY
+    if (expectedMs < BRIEF_WAIT_MS) await Promise.race([renewed, delay(BRIEF_WAIT_MS, undefined, { ref: false })])
     return this.#counted === asked || this.#counted === this.#basis
   }
 

@@ -176,6 +176,7 @@ export async function occurrencesOf(
   most?: number,
 ): Promise<Occurrence[]> {
   if (keys.length === 0) return []
+  if (kind === 'is' && most === undefined) return storedOccurrences(db, keys)
   const next = (from: string) =>
     `select ${PLACE} from ingredient where (${PLACE}) > (${from}) order by ${PLACE} limit 1`
   const { rows } = await db.query<Occurrence>(
@@ -187,6 +188,18 @@ export async function occurrencesOf(
        where next.key = found.key and next.kind = found.kind and step is distinct from $3::int)
      select ${PLACE} from found`,
     [keys, kind, most ?? null],
+  )
+  return rows
+}
+
+/** A stored version has one row or a few, so reading them all is much faster than jumping. The keys take turns, as in `occurrencesOf`. */
+async function storedOccurrences(db: Queries, keys: readonly string[]): Promise<Occurrence[]> {
+  const { rows } = await db.query<Occurrence>(
+    `select ${PLACE} from unnest($1::text[]) with ordinality as t(k, i) cross join lateral (
+       select ${PLACE}, row_number() over (order by wanted, scope) as step from ingredient
+       where key = k and kind = 'is' group by ${PLACE}) as found
+     order by step, i`,
+    [keys],
   )
   return rows
 }

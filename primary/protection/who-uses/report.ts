@@ -95,7 +95,7 @@ export async function reportUses(
   const meant = meantFormats(question, found)
   const isInSnapshots = isRecorded || found.stored.length === 0
   const frozen = isInSnapshots ? await versionsInSnapshots(parts, principal, searched, meant) : { found: [], gaps: [] }
-  const [copies, nodes, recorded, names, containers, indirect, builds, lacking] = await Promise.all([
+  const [copies, nodes, recorded, names, containers, indirect, builds, lacking, near] = await Promise.all([
     nodesWith(parts.holdings, stats),
     parts.nodes.list(),
     isRecorded
@@ -110,6 +110,7 @@ export async function reportUses(
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, searched.packages, found.stored, limit + 1),
     useGapsOf(parts, question, meant, visibility, contents),
+    nearMisses(parts, question, visibility),
   ])
   const consumers = [...found.containing, ...found.dependents, ...indirect.found]
   const projects = [
@@ -138,7 +139,6 @@ export async function reportUses(
     ...builds.flatMap(({ inputs }) => inputs.map((one) => ({ isCertain: one.is_certain }))),
   ]
   const hasMore = found.hasMore || indirect.hasMore || builds.length > limit
-  const near = await nearMisses(parts, question, visibility)
   const misses = uses.some(({ isCertain }) => isCertain) ? [] : near.gaps
   // In `log4j core`, the second word is part of the name. As a version, it would lead to an all-clear.
   const versions = /\d/.test(question.typed?.versions ?? '') ? `@${question.typed?.versions}` : ''
