@@ -8,8 +8,11 @@ import { setFlagsFromString } from 'node:v8'
  */
 export const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '131072' }
 
-/** Most requests leave only young garbage, which other collections remove. Nodes run on smaller machines, and write less. */
-const GROWTH_PERCENT = { primary: 35, node: 25 }
+/**
+ * Nodes run on small machines, and most of their requests leave only young garbage, which other collections remove. Publishes leave old
+ * garbage: with 35 percent, a primary takes a quarter fewer of them each second.
+ */
+const GROWTH_PERCENT = { primary: 100, node: 25 }
 
 /**
  * Makes V8 collect garbage when the heap has grown by a share of what is in use. By default it waits until the heap is four times as large,

@@ -121,7 +121,7 @@ async function processorTime({ quick }: Context, cairn: Cairn): Promise<Row> {
   const send = packages({ count: quick ? TIMED_PACKAGES / 2 : TIMED_PACKAGES })
   const raw: Record<string, number[]> = {}
   const totals: number[] = []
-  for (let round = 0; round <= (quick ? 1 : 3); round++) {
+  for (let round = 0; round <= (quick ? 1 : 2); round++) {
     const before = await secondsByRole(cairn)
     const { count } = await send(repositoryOf(cairn, 'npm-local'), round)
     const acknowledged = await secondsByRole(cairn)
