@@ -2,12 +2,12 @@
  * Durable publishes per second at a primary alone, compared with Verdaccio and with nginx's WebDAV, neither of which syncs, and the
  * processor time that a publish costs.
  *
- * The aims are missed for lack of processor time, since everything shares the cores with the clients. Until the reply, the primary takes
- * about two thirds of that time and Postgres the rest. No single step stands out:
+ * The aims are missed because the primary's main thread is busy all the time, for about 2 ms for each publish of npm and 0.9 ms for each
+ * PUT. In its profile, no single step stands out. Garbage collection takes a tenth to a seventh, and queries to Postgres a tenth.
  *
  * - Each batch needs a query for the existing rows, a sync of the pack, and a commit. Eight clients fill a batch with two to four publishes.
- * - Cairn unpacks and checks each tarball, and hashes each file twice with SHA-256, for its name and for its tree. Without SHA instructions,
- *   those two hashes take a fifth of the main thread's time for a PUT of 50 kB. nginx only writes a file.
+ * - Cairn unpacks and checks each tarball, and hashes each file twice with SHA-256, for its name and for its tree. For a PUT of 50 kB, those
+ *   two hashes take a tenth of the time, or a fifth without SHA instructions, and copying the bytes a seventh. nginx only writes a file.
  * - A publish of npm writes four or five rows of `record`, ten of dependencies, and one each of the log, the audit trail and the inventory,
  *   most with several indexes. Followers in the worker read the log and the version from Postgres again.
  * - Node.js compiles this long path during the first few thousand publishes, so `--quick` gives lower ratios than a full run.
@@ -15,7 +15,7 @@
  * Followers gather changes for up to ten seconds, so a part of their work falls into the rival's turn. The row of processor time waits for
  * all of it. It has no limit, since it depends on the processor.
  *
- *     PUBLISH_BEFORE=DIR   also measures the program of that checkout, and adds rows that compare the two
+ *     PUBLISH_BEFORE=DIR   also measures the program of that checkout, and adds rows that compare the two. That takes ten minutes
  */
 import { resolve } from 'node:path'
 import type { Bench, Context, Measured, Row } from '../bench.js'
