@@ -123,28 +123,22 @@ export class Downloads {
     const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
     const isIn = (scopes: string) =>
       `exists (select from record where ${IS_FILE_BY_KEY} and record.scope = any(${scopes}) and name = path offset 0)`
-    const where = `scope = $1 and ${path === undefined ? '$2::text is null' : 'path = $2'} and ($3::text[] is null or (${isIn('$3')} and not ${isIn('$4')}))`
-    const values = [scope, path, members?.seen, members?.hidden]
-    const [all, perDay, top] = await Promise.all([
-      this.#pool.query<{ sum: string; last: Date | null }>(
-        `select coalesce(sum(count), 0) as sum, max(last_at) as last from download where ${where}`,
-        values,
-      ),
-      this.#pool.query<{ day: string; sum: string }>(
-        `select to_char(day, 'YYYY-MM-DD') as day, sum(count) as sum from download where ${where} and day >= $5 and count > 0 group by download.day order by download.day`,
-        [...values, since],
-      ),
-      this.#pool.query<{ path: string; sum: string }>(
-        `select path, sum(count) as sum from download where ${where} and day >= $5 and count > 0 group by path order by sum(count) desc, path limit ${TOP}`,
-        [...values, since],
-      ),
-    ])
-    return {
-      total: Number(all.rows[0]?.sum ?? 0),
-      lastAt: all.rows[0]?.last?.toISOString(),
-      days: perDay.rows.map(({ day, sum }) => ({ day, count: Number(sum) })),
-      top: top.rows.map(({ path: one, sum }) => ({ path: one, count: Number(sum) })),
-    }
+    const asked = `from download where scope = $1 and ${path === undefined ? '$2::text is null' : 'path = $2'}`
+    // A path is looked up in every member, so that happens once for all its days and for all three sums.
+    const isShown = `path in (select path from (select distinct path ${asked} offset 0) as paths where ${isIn('$3')} and not ${isIn('$4')})`
+    const listOf = (query: string) => `(select coalesce(json_agg(listed), '[]') from (${query}) as listed)`
+    const recent = 'sum(count) as count from shown where day >= $5 and count > 0'
+    const { rows } = await this.#pool.query<Omit<Statistics, 'lastAt'> & { last: Date | null }>(
+      `with shown as materialized (
+         select path, day, count, last_at ${asked} and ${members ? isShown : '$3::text[] is null and $4::text[] is null'})
+       select coalesce(sum(count), 0)::float as total, max(last_at) as last,
+         ${listOf(`select to_char(day, 'YYYY-MM-DD') as day, ${recent} group by shown.day order by shown.day`)} as days,
+         ${listOf(`select path, ${recent} group by path order by 2 desc, path limit ${TOP}`)} as top
+       from shown`,
+      [scope, path, members?.seen, members?.hidden, since],
+    )
+    const { last, ...sums } = rows[0] ?? { total: 0, last: null, days: [], top: [] }
+    return { ...sums, lastAt: last?.toISOString() }
   }
 
   async #write(batch: DownloadCount[], at: string): Promise<void> {
