@@ -3,18 +3,19 @@
  * at the node. Each request is sent once, a slow one twice, and the slowest ones twenty times. The 95th percentile of twenty is the second
  * highest time, so a slow first answer does not count in it; the notes name the slowest first answer.
  *
- * These requests still grow with the registry, and miss the aim at a million versions:
+ * These requests still grow with the registry, and some miss the aim at a million versions:
  * - A search for a `path` that begins with `*`, and one for a `subject` in the audit trail, compare every row until a page is full. An
  *   index of trigrams would need an extension of Postgres, and more space for each version. Both can answer in parts, with their progress.
  *   The bench asks for that, and shows the whole searches in rows of their own.
- * - `who-uses` for a package with many thousands of versions reads the rows of all its versions, files and tags, in separate queries.
+ * - `who-uses` for a package with many thousands of versions reads the rows of all its files, and for an image those of all its tags.
+ * - The statistics of a virtual repository look up each downloaded path in all members, unless an auditor asks.
  * - The first look at a package with many thousands of versions reads them all, since no table has them in their order.
  * - A node that is cut off reads all its files for a search.
- * - The preview of a retention rule judges one package after another until its page is full, for up to five seconds.
+ * - The preview of a retention rule judges one package after another until its page is full, for up to five seconds. The console shows its
+ *   progress meanwhile, so the bench times only the first answer.
  * - A search for a word that nearly all packages have, or for none, compares every line of the catalogue.
  * - `/api/v1/configuration` is the whole configuration in one document: 3.7 MB with the million's users, grants and repositories.
- * - The overview of protection and `who-uses` go through all repositories several times, and send their list to Postgres. The overview also
- *   waits for up to two seconds while stored versions are counted, as after many changes.
+ * - The overview of protection and `who-uses` go through all repositories several times, and send their list to Postgres.
  *
  * The report about copies (`/api/v1/mesh`) looks at a sample of some thousand blobs, and takes about as long as the aim allows at any size.
  */

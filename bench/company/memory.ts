@@ -3,13 +3,8 @@
  * a long tail, browse and search at both machines, some publish, and the primary runs its regular jobs meanwhile, a full backup among them.
  * The peaks are read when those jobs have ended. Postgres is not counted.
  *
- * At a million versions, all three figures miss their limits. A forced collection after the load showed what they consist of:
- *
- *   - The primary had a live heap of 167 MiB, 102 MiB of buffers with the list of 1.75 million small files, and 449 MiB in all. Before the
- *     collection it had 664 MiB, since its heap may double between two collections (deploy/allocator.ts).
- *   - The node had a live heap of 118 MiB, and 279 MiB in all; before the collection, 362 MiB. Its peak of 500 MiB fell within the load, and
- *     was not profiled. It includes the tables that LevelDB had mapped.
- *   - The worker stayed below 330 MiB until the backup had read the tables, and reached 517 MiB later. That was not profiled either.
+ * At a million versions, all three figures miss their limits. results.txt says what they consist of, by heap snapshots and by samples of
+ * /proc and /metrics. They vary: three runs gave the node 554, 619 and 634 MiB.
  */
 
 import { join } from 'node:path'
