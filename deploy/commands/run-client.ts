@@ -133,7 +133,11 @@ async function untilSynced(node: RunningNode): Promise<void> {
   }
 }
 
-/** Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order. Throws `missing`. */
+/**
+ * Chooses a repository for each format with clients to set up: the one that was named, else a virtual, remote or local one, in this order.
+ * One that the join key excludes comes last. The node then refuses the clients, which would otherwise turn to their public registries.
+ * Throws `missing`.
+ */
 function chooseRepositories(
   found: readonly VisibleRepository[],
   named: readonly string[],
@@ -141,15 +145,15 @@ function chooseRepositories(
 ): VisibleRepository[] {
   const wanted = named.map((key) => {
     const repository = found.find((one) => one.key === key)
-    if (!repository)
-      throw new RegistryError('missing', `There is no repository ${key} that you may see and that the join key allows`)
+    if (!repository) throw new RegistryError('missing', `There is no repository ${key} that you may see`)
+    if (!repository.isHeld) throw new RegistryError('missing', `The join key does not allow the repository ${key}`)
     return repository
   })
   return formats.filter(hasEnvironment).flatMap(({ name }) => {
     const own = wanted.find(({ format }) => format === name)
     const others = found
       .filter(({ format }) => format === name)
-      .sort((a, b) => PREFERRED.indexOf(a.type) - PREFERRED.indexOf(b.type))
+      .sort((a, b) => Number(b.isHeld) - Number(a.isHeld) || PREFERRED.indexOf(a.type) - PREFERRED.indexOf(b.type))
     return own ?? others[0] ?? []
   })
 }
@@ -161,7 +165,7 @@ function describeDoubt(
   named: readonly string[],
 ): string | undefined {
   const doubtful = chosen.flatMap(({ key, format, type }) => {
-    const others = found.filter((one) => one.format === format && one.key !== key).map((one) => one.key)
+    const others = found.filter((one) => one.isHeld && one.format === format && one.key !== key).map((one) => one.key)
     if (named.includes(key) || type === 'virtual' || others.length === 0) return []
     const more = others.length > MOST_NAMED ? ` or ${others.length - MOST_NAMED} others` : ''
     return `${key} for ${format} (not ${others.slice(0, MOST_NAMED).join(', ')}${more})`

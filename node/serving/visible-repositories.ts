@@ -1,6 +1,6 @@
 /**
- * The repositories that somebody may see and that this node may hold, for `cairn run`, which runs in the node's process and chooses among
- * them before its command starts. The pages of the REST list would take several times as long in a registry with thousands.
+ * The repositories that somebody may see, for `cairn run`, which runs in the node's process and chooses among them before its command
+ * starts. The pages of the REST list would take several times as long in a registry with thousands.
  */
 import { formats } from '../../formats/index.js'
 import type { RepositoryRecord } from '../../protocol/contract/records/repositories.js'
@@ -13,6 +13,8 @@ import type { NodeRemoval } from '../membership/removal.js'
 /** The fields with an underscore are those of REST. */
 export interface VisibleRepository extends Pick<RepositoryRecord, 'key' | 'format' | 'type' | 'members'> {
   isPublic: boolean
+  /** This node may hold it. */
+  isHeld: boolean
   snapshot_of: string | undefined
   mirrored_site: MirroredSite | undefined
 }
@@ -33,13 +35,14 @@ export async function visibleRepositories(
   const principal = token === undefined ? gate.anonymous : await gate.authenticate(`Bearer ${token}`, '127.0.0.1')
   return state
     .repositories()
-    .filter((record) => holds(record) && gate.sees(principal, record))
+    .filter((record) => gate.sees(principal, record))
     .map((record) => ({
       key: record.key,
       format: record.format,
       type: record.type,
       members: record.members,
       isPublic: record.public,
+      isHeld: holds(record),
       snapshot_of: record.snapshot?.source.key,
       mirrored_site: mirroredSiteOf(record, formats),
     }))

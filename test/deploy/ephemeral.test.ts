@@ -63,8 +63,7 @@ describe('cairn run', () => {
 
   it('reports an unknown repository without running the command', async () => {
     const { code, out, err } = await run('console.log("ran")', '--repository', 'nowhere')
-    const refusal = 'cairn: There is no repository nowhere that you may see and that the join key allows\n'
-    assert.deepEqual([code === 0, out, err], [false, '', refusal])
+    assert.deepEqual([code === 0, out, err], [false, '', 'cairn: There is no repository nowhere that you may see\n'])
   })
 
   it('explains what to do when the join key is used up', async () => {

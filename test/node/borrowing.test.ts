@@ -128,12 +128,12 @@ describe('a new node of a large fleet', () => {
     await assert.rejects(keys('unknown'), { kind: 'unauthenticated' })
   })
 
-  it('does not offer `cairn run` a repository that its node may not hold', async () => {
+  it('tells `cairn run` which of those repositories its node may hold', async () => {
     const { part } = await join({ onlyBorrows: true }, {}, ['mirror', 'py'])
     const offered = await part.visibleRepositories(undefined)
     assert.deepEqual(
-      offered.map(({ key }) => key),
-      ['mirror', 'py'],
+      offered.map(({ key, isHeld }) => `${key} ${isHeld}`),
+      ['js false', 'mirror true', 'py true'],
     )
   })
 
