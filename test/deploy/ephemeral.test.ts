@@ -32,9 +32,10 @@ describe('cairn run', () => {
     await rm(home, { recursive: true, force: true })
   })
 
-  const run = (script: string, ...flags: string[]) =>
+  const run = (script: string, ...flags: string[]) => runWith(key.join_token, script, ...flags)
+  const runWith = (joinKey: string, script: string, ...flags: string[]) =>
     new Promise<{ code: number; out: string; err: string }>((resolve) => {
-      const env = { PATH: process.env.PATH, HOME: home, TMPDIR: join(home, 'tmp'), CAIRN_JOIN: key.join_token }
+      const env = { PATH: process.env.PATH, HOME: home, TMPDIR: join(home, 'tmp'), CAIRN_JOIN: joinKey }
       const args = [PROGRAM, 'run', ...flags, '--', process.execPath, '--input-type=module', '-e', script]
       execFile(process.execPath, args, { env: { ...env, CAIRN_MDNS: 'no' }, cwd: home }, (error, out, err) => {
         resolve({ code: typeof error?.code === 'number' ? error.code : 0, out, err })
@@ -52,6 +53,19 @@ describe('cairn run', () => {
     await fleet.api('POST', '/api/v1/repositories', { key: 'more-js', format: 'npm', is_public: true })
     const { code, err } = await run('')
     assert.deepEqual([code, err], [0, 'cairn: Uses js for npm (not more-js). --repository chooses another one\n'])
+  })
+
+  it('chooses a repository that the join key allows, and keeps clients at the node if there is none', async () => {
+    const keyFor = async (repository: string) => {
+      const draft = { name: `only-${repository}`, ephemeral: {}, repositories: [repository] }
+      return ((await fleet.api('POST', '/api/v1/edge-nodes', draft)) as typeof key).join_token
+    }
+    const [second, none] = [await keyFor('more-js'), await keyFor('files')]
+    const show = "console.log(process.env.npm_config_registry.replace(process.env.CAIRN_URL, ''))"
+    assert.deepEqual(await runWith(second, show), { code: 0, out: '/repository/more-js/\n', err: '' })
+    assert.equal((await runWith(none, show)).out, '/repository/js/\n')
+    const { out, err } = await runWith(second, show, '--repository', 'js')
+    assert.deepEqual([out, err], ['', 'cairn: The join key does not allow the repository js\n'])
   })
 
   it('returns the exit code of the command, and leaves no file and no record behind', async () => {
