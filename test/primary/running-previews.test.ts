@@ -17,7 +17,7 @@ function previewsOf(versions: number) {
   return { started, ask: (question: string) => running.ask(question, start) }
 }
 
-describe('a preview with progress', () => {
+describe('a retention preview with progress', () => {
   it('goes on between two questions, and gives its result once', async () => {
     const { started, ask } = previewsOf(10_000)
     assert.deepEqual([await ask('a'), await ask('a'), started.length], [{ count: 10_000 }, { count: 10_000 }, 1])
@@ -41,7 +41,7 @@ describe('a preview with progress', () => {
     assert.deepEqual(await ask('a'), { count: 10_000 })
   })
 
-  it('is waited for if it is small, however long it takes', async () => {
+  it('a small retention preview answers with its result and never with progress, however long it takes', async () => {
     const { started, ask } = previewsOf(3)
     const asked = ask('a')
     assert.equal(await Promise.race([asked, delay(20, 'waiting')]), 'waiting')
