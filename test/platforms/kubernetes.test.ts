@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext } from 'node:test'
+import { whoUsesShape } from '../../protocol/rest/shapes/who-uses.js'
 import { newHome, program, succeeds } from '../clients/client.js'
 import { ADMIN_PASSWORD, eventually, signIn, until, untilDespiteErrors } from '../support/fleet.js'
 import { publishDocument } from '../support/npm-package.js'
@@ -123,6 +124,23 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
       await until(async () => uploaded.length > count + 2, PATIENCE_MS)
     })
     await hasEveryUpload(cairn.primary)
+  })
+
+  step('scales further workers, which read what is inside a file, and then scales them away', async () => {
+    await scaleWorkersTo(2)
+    const body = tgz([{ name: 'package.json', content: JSON.stringify({ name: 'inside', version: '1.0.0' }) }])
+    const headers = { authorization: admin, connection: 'close' }
+    const reply = await fetch(`http://${cairn.primary}/repository/files/bundle.tgz`, { method: 'PUT', headers, body })
+    assert.equal(reply.status, 201, await reply.text())
+    const uses = async () => whoUsesShape.parse(await call('GET', '/api/v1/who-uses?q=inside'))
+    await until(async () => (await uses()).containing_packages.length === 1, PATIENCE_MS)
+    const workers = await cairn.pods('worker')
+    assert.deepEqual(
+      workers.map(({ status }) => status.containerStatuses?.[0]?.restartCount),
+      [0, 0],
+    )
+    await scaleWorkersTo(0)
+    assert.equal(await metric('cairn_workers_lost_total'), 0)
   })
 
   step('restores a backup into an empty namespace, database and bucket', async () => {
@@ -254,6 +272,17 @@ describe('Cairn on Kubernetes', { skip: CLUSTER === '' && '.ci/cluster starts th
   async function activePrimary(): Promise<Pod> {
     for (const pod of await cairn.pods('primary')) if ((await healthOf(pod)).role === 'active') return pod
     throw new Error('no primary is active')
+  }
+
+  async function metric(name: string): Promise<number> {
+    const { podIP } = (await activePrimary()).status
+    const reply = await fetch(`http://${podIP}:8080/metrics`, { headers: { authorization: admin } })
+    return Number(new RegExp(`^${name}\\S* (\\S+)$`, 'm').exec(await reply.text())?.[1])
+  }
+
+  async function scaleWorkersTo(replicas: number): Promise<void> {
+    await cairn.deploy({ ...values(NEXT_IMAGE), workers: { replicas } })
+    await patiently(async () => assert.equal(await metric('cairn_further_workers'), replicas))
   }
 
   /** Waits until both pods of a part are new and ready. */
