@@ -28,7 +28,7 @@ export const PACK_UPKEEP_STEPS = ['records-erased', 'records-moved', 'pack-cut',
 /** Steps of a task (primary/jobs/workers/), at the primary and in its worker. */
 export const TASK_STEPS = {
   primary: ['task-sent', 'task-proposal-accepted', 'task-result-received'],
-  worker: ['task-begun', 'task-proposal-answered', 'task-done'],
+  worker: ['task-begun', 'task-proposal-noted', 'task-proposal-answered', 'task-done'],
 } as const
 
 /** The steps between receiving a client's bytes and making them visible to everybody, in order. */

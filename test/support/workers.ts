@@ -58,7 +58,8 @@ export async function jobWhen(
 
 /** Waits for the job, and checks that each old version was removed, and noted exactly once. */
 export async function assertRetained(fleet: WorkingFleet, pool: pg.Pool, key: string, id: string): Promise<void> {
-  await jobWhen(fleet, id, ({ state }) => state === 'done')
+  const { result } = await jobWhen(fleet, id, ({ state }) => state === 'done')
+  assert.equal(result?.removed, 4)
   for (const name of ['left', 'right']) {
     const { versions } = (await (await fetch(`${fleet.primary.url}/repository/${key}/${name}`)).json()) as {
       versions: object

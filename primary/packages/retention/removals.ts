@@ -60,6 +60,31 @@ export class Removals {
     await this.#db.query('delete from retention_removal where id = any($1::bigint[])', [ids])
   }
 
+  /**
+   * A job that is killed between its notes and the change leaves notes about versions that are still there, which would count as restored.
+   * Only one job runs at a time and each calls this first, so only the last notes can be such.
+   */
+  async dropUnfulfilled(): Promise<void> {
+    const { rows } = await this.#db.query<{ id: string }>(
+      `select id from retention_removal as noted
+       where (scope, package, job, at) = (select scope, package, job, at from retention_removal order by id desc limit 1)
+         and exists (select from job where job.id::text = noted.job and state <> 'done')
+         and exists (select from record join log on number = since
+           where kind = 'version' and record.scope = noted.scope and name = noted.package and sub = noted.version
+             and until is null and value not like '%"removedAt":%' and log.at <= noted.at)`,
+    )
+    if (rows.length > 0) await this.drop(rows.map(({ id }) => id))
+  }
+
+  /** What earlier runs of a job have removed before they were interrupted. */
+  async totalOf(job: string): Promise<{ removed: number; willFreeBytes: number }> {
+    const { rows } = await this.#db.query<{ removed: number; willFreeBytes: number }>(
+      `select count(*)::int as removed, coalesce(sum(bytes), 0)::float as "willFreeBytes" from retention_removal where job = $1`,
+      [job],
+    )
+    return rows[0] ?? { removed: 0, willFreeBytes: 0 }
+  }
+
   /** Newest first. */
   async list(scope: string, { job, package: name, after, limit }: RemovalFilter): Promise<Removal[]> {
     const { rows } = await this.#db.query<RemovalRow>(

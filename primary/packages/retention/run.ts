@@ -2,6 +2,7 @@
 import type { Principal } from '../../../protocol/contract/records/principal.js'
 import type { RepositoryRecord, RetentionPolicy } from '../../../protocol/contract/records/repositories.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
+import { failpoint } from '../../../protocol/runtime/failpoint.js'
 import { GivingWay } from '../../../protocol/runtime/giving-way.js'
 import type { JobData, RunningJob } from '../../jobs/job.js'
 import { CachedFiles, type CachedFilesParts } from './cached-files.js'
@@ -29,7 +30,9 @@ export class RetentionRun {
   async apply(only: string | undefined, job: RunningJob): Promise<JobData> {
     const { metadata } = this.#parts
     const records = only === undefined ? metadata.repositories() : [existing(only, metadata)]
-    const total = { removed: 0, expired: 0, willFreeBytes: 0, freedBytes: 0, failed: 0 }
+    await this.#removals.dropUnfulfilled()
+    const { removed, willFreeBytes } = await this.#removals.totalOf(job.id)
+    const total = { removed, expired: 0, willFreeBytes, freedBytes: 0, failed: 0 }
     const pace = new GivingWay(job.signal)
     const beganMs = this.#parts.nowMs()
     for (const [done, record] of records.entries()) {
@@ -93,6 +96,7 @@ export class RetentionRun {
       record.scope,
       going.map(({ steps: _, tags: __, publishedAt: ___, ...victim }) => ({ ...victim, job: job.id, at })),
     )
+    failpoint('task-proposal-noted')
     try {
       const { target } = this.#parts.open(record)
       const position = await target?.commit(
