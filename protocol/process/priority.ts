@@ -14,6 +14,12 @@ export async function setProcessPriority(pid: number, nice: number): Promise<voi
   if (await leadsSession(pid)) await writeFile(`/proc/${pid}/autogroup`, String(nice)).catch(() => undefined)
 }
 
+/** How long the main thread of a process has been ready to run while others had the processors. 0 where the system does not tell. */
+export async function waitForProcessorMs(pid: number): Promise<number> {
+  const [, waitedNs] = (await readFile(`/proc/${pid}/schedstat`, 'utf8').catch(() => '')).split(' ')
+  return Number(waitedNs ?? 0) / 1e6
+}
+
 async function leadsSession(pid: number): Promise<boolean> {
   const status = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '')
   const [, , , session] = status.slice(status.lastIndexOf(')') + 2).split(' ')

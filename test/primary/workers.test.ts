@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,6 +22,7 @@ import { asStoreOwner } from '../../primary/packages/repositories/garbage.js'
 import { withAddedKeys } from '../../primary/protection/who-uses/added-keys.js'
 import { FLEET } from '../../protocol/contract/records/changes.js'
 import type { StoredBlob } from '../../protocol/contract/records/files.js'
+import { waitForProcessorMs } from '../../protocol/process/priority.js'
 import { collect, singleChunk } from '../../protocol/runtime/chunks.js'
 import { DiskBlobs } from '../../protocol/stores/disk/disk.js'
 import { MetadataState } from '../../protocol/stores/metadata/state.js'
@@ -41,6 +43,7 @@ it('retention and its queries run with a lower priority, in a process that ends 
     worker = (await workerOf(fleet.primary.pid)) ?? assert.fail('There is no worker')
     assert.equal(getPriority(worker), Math.max(10, getPriority()))
     assert.equal(getPriority(backend), getPriority(worker))
+    if (existsSync('/proc/self/schedstat')) assert.ok((await waitForProcessorMs(worker)) > 0)
     const { rows } = await database.pool.query<{ pid: number }>('select pg_backend_pid() as pid')
     assert.equal(getPriority(rows[0]?.pid), getPriority())
   })
@@ -83,6 +86,22 @@ describe('a session with a worker', () => {
       code: 'worker_lost',
       message: /did not end a task/,
     })
+  })
+
+  it('keeps a silent worker while it waits for a processor, and replaces it once it could have answered', async (t) => {
+    const [near] = linePair()
+    let beats = 0
+    const line = { ...near, starvedMs: async () => 2000 * Math.min(++beats, 1) }
+    const session = new WorkerSession('one', line, {
+      answers: {},
+      pulse,
+      patienceMs: () => 500,
+      onEnded: async () => undefined,
+    })
+    const alive = setInterval(() => undefined, 1000)
+    t.after(() => clearInterval(alive))
+    await assert.rejects(session.run('any', undefined, {}, t.signal), /has not answered/)
+    assert.ok(beats > 1, `it was replaced after ${beats} beats`)
   })
 
   it('passes a cancellation on, and waits until the task has ended', async (t) => {

@@ -1,5 +1,6 @@
 /** A worker as a child process, with a limit on its heap. Its first message is its `WorkerSetup`. It ends when its channel closes. */
 import { fork } from 'node:child_process'
+import { waitForProcessorMs } from '../../../protocol/process/priority.js'
 import type { StorageSettings } from '../../../protocol/process/settings.js'
 import type { WorkerLine } from './line.js'
 
@@ -50,7 +51,13 @@ export function childWorkers({ file, args, heapBytes }: WorkerProgram): StartWor
     })
     const send = (message: unknown): void => void (child.connected && child.send(message as object))
     send(setup)
-    return { send, onMessage: (listener) => child.on('message', listener), ended, end: () => child.kill('SIGKILL') }
+    return {
+      send,
+      onMessage: (listener) => child.on('message', listener),
+      ended,
+      end: () => child.kill('SIGKILL'),
+      starvedMs: () => waitForProcessorMs(child.pid ?? 0),
+    }
   }
 }
 

@@ -10,6 +10,8 @@ export interface WorkerLine {
   /** Resolves with the reason, as the end of a sentence that begins with "The worker". */
   readonly ended: Promise<string>
   end(): void
+  /** How long the worker has waited for a processor since its start. Absent: that cannot be seen from here. */
+  starvedMs?(): Promise<number>
 }
 
 /** The two ends of a line within one process. */

@@ -110,11 +110,15 @@ export class WorkerSession {
     return answer
   }
 
-  /** Time is counted in beats, so that a primary that was paused itself does not blame its workers. */
+  /**
+   * Time is counted in beats, so that a primary that was paused itself does not blame its workers. The time in which a worker waits for a
+   * processor does not count either: on an overloaded machine, its successor would have to start under the same conditions.
+   */
   async #watch(): Promise<void> {
     const { pulse } = this.#parts
     /** undefined: the last pulse was answered. */
     let silentMs: number | undefined
+    let starvedMs = 0
     const onAnswer = (bytes: unknown): void => {
       if (typeof bytes === 'number') this.residentBytes = bytes
       silentMs = undefined
@@ -124,12 +128,15 @@ export class WorkerSession {
       if (silentMs === undefined) this.#channel.call('pulse', [pulse()]).then(onAnswer, onAnswer)
       silentMs ??= 0
       await delay(beatMs, undefined, { ref: false })
+      const starvedBeforeMs = starvedMs
+      starvedMs = Math.max(starvedMs, (await this.#line.starvedMs?.()) ?? 0)
+      const ownMs = beatMs - (starvedMs - starvedBeforeMs)
       const patienceMs = this.#parts.patienceMs()
       if (this.tasks === 0) this.idleMs += beatMs
-      if (silentMs !== undefined) silentMs += beatMs
+      if (silentMs !== undefined) silentMs += ownMs
       if (silentMs > patienceMs) this.end(`has not answered for ${patienceMs / 1000} seconds`)
       for (const run of this.#runs.values()) {
-        if (run.signal.aborted) run.cancelledMs += beatMs
+        if (run.signal.aborted) run.cancelledMs += ownMs
         if (run.cancelledMs > patienceMs) this.end('did not end a task that was cancelled')
       }
     }
