@@ -40,6 +40,13 @@ export const accessFeature = nodeFeature({ open: openAccess })
 function openAccess({ settings, own, link, replica, removal, later }: AccessNeeds): NodeAccessParts {
   const { state } = replica
   const uses = new TokenUses()
+  const holds = (record: RepositoryRecord) => isWithinLimits(own.current.repositories, record)
+  // The records of a repository get no more news once it is taken away, but they stay until the log has been fetched again.
+  const takenAway = (record: RepositoryRecord) => {
+    const allowed = state.access('node', own.current.node)?.repositories
+    if (!allowed || allowed.includes('*') || isWithinLimits(allowed, record) || !holds(record)) return undefined
+    return `This node may no longer hold ${record.key}, so ask the primary or another node.`
+  }
   const gate = new Gate(
     state,
     { verify: (user, password, remote) => passwordAtPrimary(link, user, password, remote) },
@@ -47,12 +54,11 @@ function openAccess({ settings, own, link, replica, removal, later }: AccessNeed
       anonymousReads: settings.anonymous,
       nowMs: () => replica.nowMs,
       isTimeKnown: () => replica.isTimeKnown,
-      stale: (repository) => removal.reason ?? replica.stale(repository),
+      stale: (repository) => removal.reason ?? takenAway(repository) ?? replica.stale(repository),
       formats,
       uses,
     },
   )
-  const holds = (record: RepositoryRecord) => isWithinLimits(own.current.repositories, record)
   const covers = (repositories: readonly string[], scope: string) => {
     const repository = state.scope(scope)
     return scope === FLEET || (repository !== undefined && isWithinLimits(repositories, repository))

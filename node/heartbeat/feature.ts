@@ -1,6 +1,5 @@
 /** The heartbeats of a node: it sends the `status` of all features to the primary, and acts on the reply. */
 
-import { isDeepStrictEqual } from 'node:util'
 import { witnessOf } from '../../protocol/contract/log/cosignature.js'
 import { advertisedUrl, clientUrls } from '../../protocol/http/origin.js'
 import { errorFields } from '../../protocol/process/observe/log.js'
@@ -13,6 +12,7 @@ import type { KeptClient } from '../client-package/kept-client.js'
 import { type NodeProcessParts, nodeFeature, type RunningNodeParts } from '../feature.js'
 import type { LinkParts } from '../link/feature.js'
 import { rejoin } from '../membership/identity.js'
+import { Reassignment } from '../membership/reassignment.js'
 import type { NodeRemoval } from '../membership/removal.js'
 import type { MeshParts } from '../mesh/feature.js'
 import type { LogFollower } from '../news/follow.js'
@@ -38,13 +38,29 @@ interface HeartbeatNeeds extends NodeProcessParts, LinkParts, ReplicaParts, Mesh
 
 export const heartbeatFeature = nodeFeature<HeartbeatNeeds>({
   start: async (parts) => {
-    const heartbeats = heartbeatSender(parts)
+    const heartbeats = heartbeatSender(parts, reassignmentOf(parts))
     await heartbeats.start()
     parts.life.onClose(() => heartbeats.close())
   },
 })
 
-function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSender {
+function reassignmentOf({ own, replica, state, follow, life, log }: HeartbeatNeeds): Reassignment {
+  const reassignment = new Reassignment(own.current.repositories, {
+    reload: (signal) => follow.reloadVisible(signal),
+    onError: (error) => log.warn(errorFields(error), 'the records of other repositories are not loaded yet'),
+  })
+  life.onClose(() => reassignment.close())
+  state.onChange((change) => {
+    // A node that catches up gets old changes as it may see them today.
+    if (change.kind !== 'access' || change.subject !== 'node' || change.id !== own.current.node || !replica.current)
+      return
+    const record = state.access('node', change.id)
+    if (record) reassignment.note(record.repositories)
+  })
+  return reassignment
+}
+
+function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts, reassignment: Reassignment): HeartbeatSender {
   const { settings, program, own, link, replica, keyring, logTime, mesh, prefetch, follow, port, log } = parts
   const address = { ...settings, scheme: settings.tls ? 'https' : 'http', port } as const
   const constant = { url: advertisedUrl(address), urls: clientUrls(address), version: program.version }
@@ -64,10 +80,11 @@ function heartbeatSender(parts: HeartbeatNeeds & RunningNodeParts): HeartbeatSen
     parts.census.seenAt = link.ways.known.way?.isProxied ? undefined : reply.seenAt
     // In a large registry a run takes so long that the primary would take the node for offline.
     void prefetch.learn(reply.policies, reply.syncRequestedAt)
+    reassignment.note(reply.repositories)
     if (!link.reachable) return
     if (reply.clientTag !== undefined && !own.current.ephemeral) parts.clientPackages.hear(reply.clientTag)
     void parts.roundTrip.measureIfDue()
-    if (!isDeepStrictEqual(reply.repositories, own.current.repositories)) await follow.reloadVisible()
+    if (!(await reassignment.load(reply.repositories))) return
     const onRenewed = () => mesh.renew()
     await own.renew(reply.repositories, { link, keyring, logTime, logKey: replica.keys.newest, onRenewed })
   }

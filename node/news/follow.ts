@@ -178,15 +178,14 @@ export class LogFollower {
    * Called when this node's access has changed. Fetches the whole log again from the primary, which made that decision. Throws if that
    * fails.
    */
-  async reloadVisible(): Promise<void> {
+  async reloadVisible(outdated: AbortSignal): Promise<void> {
     const { replica, link, ranges } = this.#options
+    const signal = AbortSignal.any([outdated, this.#stop.signal])
     // Entries that a baseline made unnecessary are needed for this.
-    await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, this.#stop.signal)
+    await repairLog({ replica, ranges, bytesPerSecond: Number.POSITIVE_INFINITY }, signal)
     const end = replica.head.number
     for (let after = 0; after < end;) {
-      const reply = await link.request('GET', `/fleet/v1/log?after=${after}&limit=${PAGE}`, {
-        signal: this.#stop.signal,
-      })
+      const reply = await link.request('GET', `/fleet/v1/log?after=${after}&limit=${PAGE}`, { signal })
       if (reply.status !== 200) {
         await reply.body.dump()
         throw new RegistryError('unavailable', `The primary refused its log with ${reply.status}`)

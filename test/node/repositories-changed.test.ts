@@ -31,7 +31,7 @@ describe('a node whose repositories change', () => {
       })
       await put(key, 'file', key)
     }
-    await until(async () => (await node('left-files')).status === 200)
+    await until(async () => (await node('left-files')).status === 200 && (await node('right-files')).status === 404)
   })
   after(() => fleet.close())
 
@@ -60,7 +60,11 @@ describe('a node whose repositories change', () => {
 
   it('forgets repositories that were taken away', async () => {
     await give(['right-*'])
-    await until(async () => (await node('left-files')).status !== 200)
+    const head = async (url?: string) => ((await (await fetch(`${url}/health`)).json()) as { number: number }).number
+    const changed = await head(fleet.primaryUrl)
+    await until(async () => (await head(fleet.nodeUrls[0])) >= changed)
+    assert.notEqual((await node('left-files')).status, 200, 'the node does not wait for its next heartbeat')
+    await until(async () => (await node('left-files')).status === 404)
     await put('left-files', 'third', 'unheard')
     await put('right-files', 'third', 'heard')
     await until(async () => (await node('right-files', 'third')).status === 200)
@@ -79,5 +83,33 @@ describe('a node whose repositories change', () => {
     await give(['left-*'])
     await fleet.startNode(0)
     await until(async () => (await foundIn()) === 'left-files')
+  })
+
+  it('gets what was published while a repository was taken away for less than a heartbeat', async () => {
+    await until(async () => (await node('left-files', 'third')).status === 200)
+    await give(['right-*'])
+    await put('left-files', 'fifth', 'in between')
+    await until(async () => (await node('left-files')).status !== 200)
+    await give(['left-*'])
+    await until(async () => (await node('left-files', 'fifth')).status === 200)
+  })
+
+  it('gives the bytes of an earlier member that it may not hold, and warns while it cannot ask for them', async () => {
+    await fleet.api('POST', '/api/v1/repositories', { key: 'secret', format: 'generic' })
+    await put('secret', 'file', 'secret')
+    const virtual = { format: 'generic', repo_type: 'virtual', is_public: true }
+    await fleet.api('POST', '/api/v1/repositories', { ...virtual, key: 'left-late', members: ['left-files', 'secret'] })
+    await fleet.api('POST', '/api/v1/repositories', { ...virtual, key: 'left-all', members: ['secret', 'left-files'] })
+    const read = async (path: string, headers = {}) => {
+      const reply = await fetch(`${fleet.nodeUrls[0]}${path}/file`, { headers })
+      return `${await reply.text()}${reply.headers.has('warning') ? ', with a warning' : ''}`
+    }
+    const admin = { authorization: fleet.admin }
+    const ways = ['/repository/left-all', '/api/v1/repositories/left-all/download']
+    await until(async () => (await read('/repository/left-all')) === 'left-files')
+    for (const way of ways) assert.deepEqual([await read(way), await read(way, admin)], ['left-files', 'secret'], way)
+    await fleet.stopPrimary()
+    for (const way of ways) await until(async () => (await read(way, admin)) === 'left-files, with a warning')
+    assert.equal(await read('/repository/left-late', admin), 'left-files')
   })
 })

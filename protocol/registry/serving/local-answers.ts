@@ -28,6 +28,7 @@ import type { RegistryOptions } from './registry-options.js'
 import { type RequestTarget, subjectOf } from './resolver.js'
 import type { RouteCalls, RoutedRequest } from './route-calls.js'
 import type { SharedCaches } from './shared-caches.js'
+import { readsAny, withoutUnheldMembers } from './unheld-members.js'
 import { asIncomplete } from './upstream-questions.js'
 import type { RepositoryViews } from './views.js'
 
@@ -68,6 +69,9 @@ export class LocalAnswers {
     const isCurrent = !progress?.isBehind(target.record) || (await progress.listed(target.record))
     const call = this.#parts.calls.open(routed)
     if (this.#isIndexOfUnheldMembers(target)) return this.#parts.forwarding.send(request)
+    const unheld = this.#parts.views.unheldEarlierMembers(target.record)
+    const mayDiffer = isRead(request) && readsAny(this.#options.access, routed.principal, unheld)
+    if (mayDiffer && this.#options.primary?.reachable) return this.#parts.forwarding.send(request)
     const basis = { configured: this.#options.metadata.configured, progress, isCurrent }
     let reply: Reply | undefined
     try {
@@ -76,7 +80,10 @@ export class LocalAnswers {
       return this.#recover(error, routed, call, basis)
     }
     if (!reply) throw noSuchPathError(target)
-    return withNotice(reply, target, call, basis) ?? this.#remembered(reply, routed, call, basis)
+    const noticed = withNotice(reply, target, call, basis)
+    if (mayDiffer) return withoutUnheldMembers(noticed ?? reply)
+    // A repeated reply would also reach those whom the primary must answer.
+    return noticed ?? (unheld.length > 0 ? reply : this.#remembered(reply, routed, call, basis))
   }
 
   /** Throws the gate's refusal. A route with `checksAccess` asks the gate itself, once its body has named the package. */

@@ -47,6 +47,7 @@ import { type RequestTarget, Resolver, subjectOf } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { RouteCalls, type RoutedRequest } from './route-calls.js'
 import { SharedCaches } from './shared-caches.js'
+import { readsAny, withoutUnheldMembers } from './unheld-members.js'
 import type { RepositoryAddress } from './url-forms.js'
 import { RepositoryViews } from './views.js'
 
@@ -240,11 +241,16 @@ export class Registry {
   }
 
   /** The reply for a recorded file, as the format's own route gives it. */
-  file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
+  async file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
+    const { access, primary } = this.#options
+    const mayDiffer = readsAny(access, principal, this.#views.unheldEarlierMembers(repository.record))
+    if (mayDiffer && primary?.reachable) return primary.forward(request)
     const format = this.#resolver.format(repository.record.format)
     if (!format) throw formatMissingError(repository.record)
     const isPublic = this.#sharedCaches.mayKeep(repository.record)
-    return fileReply({ format, repository, request, isPublic, count: this.#countFor(principal, request) }, file)
+    const count = this.#countFor(principal, request)
+    const reply = await fileReply({ format, repository, request, isPublic, count }, file)
+    return mayDiffer ? withoutUnheldMembers(reply) : reply
   }
 
   /** A caller who may not see the repository gets the same reply as if it did not exist. */

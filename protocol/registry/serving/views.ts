@@ -286,6 +286,16 @@ export class RepositoryViews {
     return !holds || record.type !== 'virtual' || this.members(record).every((member) => holds(member.record))
   }
 
+  /** The members that this node may not hold, and whose packages would take the place of those of a later member that it holds. */
+  unheldEarlierMembers(record: RepositoryRecord): RepositoryRecord[] {
+    const { holds } = this.#options
+    if (!holds || this.holdsMembers(record)) return []
+    const members = this.members(record).map((member) => member.record)
+    const precedesHeld = ({ type }: RepositoryRecord, place: number) =>
+      members.slice(place + 1).some((later) => later.type === type && holds(later))
+    return members.filter((member, place) => !holds(member) && precedesHeld(member, place))
+  }
+
   /**
    * Whether a node may get the bytes of a scope: not when rules block every record of them there. Their age is no reason. The files of a
    * virtual repository are indexes that name the packages of all members, so the node must hold them all.
