@@ -113,8 +113,10 @@ function onlyFormat({ formats }: Uses): string | undefined {
 function usesText(uses: Uses): string {
   const label = (one: { package: string; version: string; is_certain?: boolean }) =>
     `${one.package}@${one.version}${one.is_certain === false ? ' (perhaps)' : ''}`
-  const tagged = (one: { package: string; tags: string[] }) =>
-    one.tags.length > 0 ? `${one.package}:${one.tags.join(',')}` : undefined
+  const tagged = (one: { package: string; tags: string[]; more_tags: number }) =>
+    one.tags.length > 0
+      ? `${one.package}:${one.tags.join(',')}${one.more_tags > 0 ? ` and ${one.more_tags} more` : ''}`
+      : undefined
   const list = <T>(head: string[], items: readonly T[], cells: (item: T) => unknown[]) =>
     items.length > 0 ? table(head, items.map(cells)) : []
   const lists = [

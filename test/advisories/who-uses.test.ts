@@ -373,6 +373,18 @@ describe('who uses a version', () => {
       assert.equal(await refused(), '')
     })
 
+    it('an image with many tags is shown with the tag that was asked for, and the others are counted', async () => {
+      const [config, layers] = [Buffer.from('{"name":"many"}'), []]
+      const digest = digestOf(config)
+      await send('POST', `/v2/images/many/blobs/uploads/?digest=${digest}`, config, 'application/octet-stream')
+      const described = { mediaType: 'application/vnd.oci.image.config.v1+json', digest, size: config.length }
+      const manifest = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: IMAGE, config: described, layers }))
+      for (let tag = 10; tag < 35; tag++) await send('PUT', `/v2/images/many/manifests/t${tag}`, manifest, IMAGE)
+      const [held] = (await uses('many:t34')).held
+      assert.deepEqual([held?.tags.slice(0, 2), held?.tags.length, held?.more_tags], [['t34', 't10'], 20, 5])
+      assert.match(await change('many:t34'), /many:t34,t10,\S+,t28 and 5 more/)
+    })
+
     it('a digest without a name, or a shortened one, is refused and gets no all-clear', async () => {
       for (const q of [digests.v1, digests.v1.slice('sha256:'.length), `multi@${digests.v1.slice(0, 19)}`]) {
         const reply = await ask(q, fleet.admin, '&format=oci')

@@ -1,6 +1,7 @@
 /** The images and packages that have an affected version inside, for the page of who-uses and for that of an advisory. */
 import type { z } from 'zod'
 import { containerList, type containersShape } from '../../../protocol/rest/shapes/who-uses.js'
+import { someOf } from '../../../protocol/runtime/some-of.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { row, table } from '../../table.js'
@@ -32,6 +33,10 @@ export function imagesByTag(images: readonly ContainingImage[]): (ContainingImag
   return [...groups.values()]
 }
 
+export function tagsInWords({ tags, more_tags }: { tags: string[]; more_tags: number }): string {
+  return someOf(tags, tags.length, tags.length + more_tags)
+}
+
 export function containerSections({ images, containing_packages: packages }: Containers): Content {
   const found = ({ contains, path }: Containers['containing_packages'][number]) => [
     `${contains.package} ${contains.version}`,
@@ -39,7 +44,7 @@ export function containerSections({ images, containing_packages: packages }: Con
   ]
   const imageRows = imagesByTag(images).map((one) =>
     row(
-      versionLink({ ...one, version: one.tags[0] ?? one.version }, one.tags.join(', ') || shortened(one.version)),
+      versionLink({ ...one, version: one.tags[0] ?? one.version }, tagsInWords(one) || shortened(one.version)),
       one.platforms.sort().join(', ') || '—',
       one.repository,
       ...found(one),

@@ -14,7 +14,7 @@ import { ONLY_REPORT } from '../repositories/rule-list.js'
 import { inWords } from '../repositories/sections.js'
 import { gapsOf } from './assessment.js'
 import { buildLink, outputLinks } from './builds.js'
-import { containerSections, imagesByTag, versionLink } from './containers.js'
+import { containerSections, imagesByTag, tagsInWords, versionLink } from './containers.js'
 import { similarNames } from './similar-names.js'
 
 type Uses = z.output<typeof whoUsesShape>
@@ -208,7 +208,7 @@ function blocking(q: string, uses: Uses, context: PageContext): Content {
 function storedTable({ held }: Uses, { nowMs }: PageContext): Content {
   const rows = held.map((one) =>
     row(
-      versionLink(one, one.tags.join(', ') || one.version),
+      versionLink(one, tagsInWords(one) || one.version),
       one.repository,
       one.refusal
         ? html`<a href="${address.why(one.repository, one.package, one.version)}">refused</a>`

@@ -14,6 +14,8 @@ export interface ImageNameParts {
 
 export interface ImageName {
   tags: string[]
+  /** The number of tags that are left out. */
+  moreTags: number
   /** The same tags, by the digest that they name: that of the image, or of an index around it. */
   tagged: ReadonlyMap<string, string[]>
   platform: string | null
@@ -29,27 +31,39 @@ export function isImage({ formats }: Pick<ImageNameParts, 'formats'>, { reposito
   return formats.some(({ name, images }) => name === repository.format && images !== undefined)
 }
 
-/** Returns one name for each use, which is empty if the use is no image. */
-export async function imageNamesOf(parts: ImageNameParts, uses: readonly StoredImage[]): Promise<ImageName[]> {
+/** Returns one name for each use, which is empty if the use is no image. The tags in `asked` come first. */
+export async function imageNamesOf(
+  parts: ImageNameParts,
+  uses: readonly StoredImage[],
+  asked: readonly string[] = [],
+): Promise<ImageName[]> {
   const images = uses.filter((use) => isImage(parts, use))
-  const tags = await tagsOf(parts.pool, images)
+  const tags = await tagsOf(parts.pool, images, asked)
   const names = new Map<StoredImage, ImageName>()
   for (const [i, image] of images.entries()) {
-    const own = tags[i] ?? []
+    const { first: own = [], count = 0 } = tags.get(i) ?? {}
     const tagged = new Map<string, string[]>()
     for (const [tag, digest] of own) tagged.set(digest, [...(tagged.get(digest) ?? []), tag])
     const platform = await platformOf(parts, image, image.repository.format)
-    names.set(image, { tags: own.map(([tag]) => tag), tagged, platform })
+    names.set(image, { tags: own.map(([tag]) => tag), moreTags: count - own.length, tagged, platform })
   }
-  return uses.map((use) => names.get(use) ?? { tags: [], tagged: new Map(), platform: null })
+  return uses.map((use) => names.get(use) ?? { tags: [], moreTags: 0, tagged: new Map(), platform: null })
 }
 
-type NamingTag = [tag: string, digest: string]
+interface NamingTags {
+  first: [tag: string, digest: string][]
+  count: number
+}
 
-async function tagsOf(pool: ImageNameParts['pool'], images: readonly StoredImage[]): Promise<NamingTag[][]> {
-  if (images.length === 0) return []
+/** The keys of the result are places in `images`. */
+async function tagsOf(
+  pool: ImageNameParts['pool'],
+  images: readonly StoredImage[],
+  asked: readonly string[],
+): Promise<Map<number, NamingTags>> {
+  if (images.length === 0) return new Map()
   // The tags of each name are read once, however many of its images are asked about.
-  const { rows } = await pool.query<{ i: string; tags: NamingTag[] }>(
+  const { rows } = await pool.query<NamingTags & { i: string }>(
     `with recursive around(i, s, p, k, digest, level) as (
        select i, s, p, k, v collate "C", 0 from unnest($1::text[], $2::text[], $3::text[], $4::text[]) with ordinality as t(s, p, v, k, i)
        union
@@ -60,11 +74,11 @@ async function tagsOf(pool: ImageNameParts['pool'], images: readonly StoredImage
        select * from (select distinct s, p from around) as image cross join lateral (
          select sub, (value::json ->> 'version') collate "C" as digest from record
          where kind = 'tag' and scope = s and name = p and until is null offset 0) as found)
-     select i, (array_agg(distinct array[sub, digest] order by array[sub, digest]))[:${MOST_TAGS}] as tags from around join tag using (s, p, digest) group by i`,
-    [...columnsOf(images), images.map((one) => packageKey(one.repository.format, one.package))],
+     select i, (array_agg(array[sub, digest] order by sub <> all($5), sub))[:${MOST_TAGS}] as first, count(*)::int as count
+     from (select distinct i, s, p, digest from around) as named join tag using (s, p, digest) group by i`,
+    [...columnsOf(images), images.map((one) => packageKey(one.repository.format, one.package)), asked],
   )
-  const tagsAt = new Map(rows.map(({ i, tags }) => [Number(i) - 1, tags]))
-  return images.map((_, i) => tagsAt.get(i) ?? [])
+  return new Map(rows.map(({ i, ...tags }) => [Number(i) - 1, tags]))
 }
 
 /** An index has no platform of its own. */

@@ -105,7 +105,11 @@ export async function reportUses(
           limit + 1,
         )
       : undefined,
-    imageNamesOf(parts, found.stored),
+    imageNamesOf(
+      parts,
+      found.stored,
+      question.packages.flatMap(({ named }) => named),
+    ),
     containersJson(parts, found.containing),
     findIndirect(pool, found.dependents, visibility, limit),
     parts.findUsingBuilds(principal, searched.packages, found.stored, limit + 1),
@@ -150,6 +154,7 @@ export async function reportUses(
     held: await inTurn(found.stored, async (use, i) => ({
       ...versionJson(use),
       tags: names[i]?.tags ?? [],
+      more_tags: names[i]?.moreTags ?? 0,
       refusal: await refusalOf(parts, use),
       downloads: stats[i]?.downloads ?? 0,
       downloaded_since: stats[i]?.since ?? null,
@@ -273,6 +278,7 @@ export async function containersJson(
     images: images.map((use, i) => ({
       ...json(use),
       tags: names[i]?.tags ?? [],
+      more_tags: names[i]?.moreTags ?? 0,
       platform: names[i]?.platform ?? null,
     })),
     containing_packages: containing.filter((use) => !isImage(parts, use)).map(json),

@@ -31,12 +31,14 @@ export const savedLockFileShape = lockFileShape.extend({
 
 export const lockFileList = pageOf(lockFileShape)
 
+const moreTags = z.int().default(0).meta({ description: 'The number of further tags, which are left out' })
 const container = version.extend({ contains: uses, path: z.string(), is_certain: certain })
 
 export const containersShape = z.object({
   images: z.array(
     container.extend({
       tags: z.array(z.string()).meta({ description: 'Its own, and those of the indexes around it' }),
+      more_tags: moreTags,
       platform: z.string().nullable().default(null),
     }),
   ),
@@ -80,6 +82,7 @@ export const whoUsesShape = z
         version.extend({
           is_certain: certain,
           tags: z.array(z.string()).default([]).meta({ description: 'For images' }),
+          more_tags: moreTags,
           refusal: refusalShape.nullable(),
           downloads: z.number(),
           downloaded_since: z.string().nullable(),
