@@ -215,6 +215,15 @@ describe('the system administration pages', () => {
     assert.deepEqual(await trailOf('subject=violet&action=tag.moved'), [
       'ann set the tag beta of violet in trail-npm to 1.0.0',
     ])
+    await send('PUT', `/repository/trail-generic/${encodeURIComponent('caf\u00e9')}.txt`, 'composed')
+    const decomposed = encodeURIComponent('cafe\u0301')
+    await fleet.settled()
+    assert.match(String(await trailOf(`subject=${decomposed}`)), /caf\u00e9/)
+    for (const term of ['name', 'path'])
+      assert.match(
+        JSON.stringify(await fleet.api('GET', `/api/v1/search/artifacts?${term}=${decomposed}`)),
+        /caf\u00e9/,
+      )
     await send('DELETE', '/repository/trail-generic/violet/file.txt')
     await send('POST', '/api/v1/repositories/trail-generic/artifacts/violet/file.txt/restore')
     assert.deepEqual((await trailOf('package=violet/file.txt')).slice(1), [

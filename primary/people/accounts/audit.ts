@@ -4,6 +4,7 @@
  * one transaction. What happened to packages is added after the fact (audit-packages.ts), so rows are listed by their time.
  */
 import pg from 'pg'
+import { composed } from '../../../protocol/registry/catalogue/query.js'
 import type { AuditEntry } from '../../../protocol/rest/api/serve.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { CHAIN_START, chainedText, type ExportedAuditRow } from './audit-chain.js'
@@ -198,7 +199,7 @@ export class Audit {
     const isIn = (value: string) => `strpos(subject, ${value}) > 0 or strpos(detail::text, ${value}) > 0`
     if (subject)
       conditions.push(
-        `(${spellingsOf(subject)
+        `(${[...new Set([subject, composed(subject)].flatMap(spellingsOf))]
           .map((one) => isIn(pg.escapeLiteral(one)))
           .join(' or ')})`,
       )

@@ -12,6 +12,7 @@ import type { Repository } from '../../format/repository.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { refuseStale } from '../../registry/access/refusal.js'
 import { readVisible } from '../../registry/access/visible-files.js'
+import { composed } from '../../registry/catalogue/query.js'
 import { byBytes } from '../../runtime/byte-order.js'
 import { cursorAt, placeOf } from '../../runtime/cursor.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -248,8 +249,9 @@ async function* visibleAt(
   }
 }
 
-function termsOf({ name, version, path, checksum }: SearchQuery): FileQuestion['terms'] {
-  const part = name?.toLowerCase()
+function termsOf({ name, version, path: typed, checksum }: SearchQuery): FileQuestion['terms'] {
+  const part = name && composed(name).toLowerCase()
+  const path = typed && composed(typed)
   return {
     name: part === undefined || part.includes('*') ? part : `*${part}*`,
     version,
