@@ -92,7 +92,10 @@ export function parseManifest(text: string, path: string): VaultManifest {
 export function readChecked<T>(text: string, known: z.ZodType<T>, path: string): T {
   const read = checkedShape.safeParse(jsonIn(text))
   if (!read.success || read.data.sha256 !== checksum(read.data.manifest))
-    throw new RegistryError('corrupt', `${path} in the backup is damaged`)
+    throw new RegistryError(
+      'corrupt',
+      `${path} in the backup is damaged. Move that file elsewhere to use the other backups`,
+    )
   const manifest = known.safeParse(read.data.manifest)
   if (manifest.success) return manifest.data
   throw new RegistryError('invalid', `${path} in the backup was written by another version of Cairn; use that one`)
