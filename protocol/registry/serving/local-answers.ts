@@ -28,7 +28,6 @@ import type { RegistryOptions } from './registry-options.js'
 import { type RequestTarget, subjectOf } from './resolver.js'
 import type { RouteCalls, RoutedRequest } from './route-calls.js'
 import type { SharedCaches } from './shared-caches.js'
-import { readsAny, withoutUnheldMembers } from './unheld-members.js'
 import { asIncomplete } from './upstream-questions.js'
 import type { RepositoryViews } from './views.js'
 
@@ -69,9 +68,6 @@ export class LocalAnswers {
     const isCurrent = !progress?.isBehind(target.record) || (await progress.listed(target.record))
     const call = this.#parts.calls.open(routed)
     if (this.#isIndexOfUnheldMembers(target)) return this.#parts.forwarding.send(request)
-    const unheld = this.#parts.views.unheldEarlierMembers(target.record)
-    const mayDiffer = isRead(request) && readsAny(this.#options.access, routed.principal, unheld)
-    if (mayDiffer && this.#options.primary?.reachable) return this.#parts.forwarding.send(request)
     const basis = { configured: this.#options.metadata.configured, progress, isCurrent }
     let reply: Reply | undefined
     try {
@@ -80,10 +76,7 @@ export class LocalAnswers {
       return this.#recover(error, routed, call, basis)
     }
     if (!reply) throw noSuchPathError(target)
-    const noticed = withNotice(reply, target, call, basis)
-    if (mayDiffer) return withoutUnheldMembers(noticed ?? reply)
-    // A repeated reply would also reach those whom the primary must answer.
-    return noticed ?? (unheld.length > 0 ? reply : this.#remembered(reply, routed, call, basis))
+    return withNotice(reply, target, call, basis) ?? this.#remembered(reply, routed, call, basis)
   }
 
   /** Throws the gate's refusal. A route with `checksAccess` asks the gate itself, once its body has named the package. */
@@ -168,6 +161,8 @@ export class LocalAnswers {
     // Only replies that the handler returned unchanged.
     const { made } = call
     if (reply !== made?.reply || call.isBeyondStamps || through) return reply
+    // A repeated reply would also reach those whom the primary must answer (unheld-members.ts).
+    if (this.#parts.views.unheldEarlierMembers(record).length > 0) return reply
     // A repeated reply would lack the correction.
     if (this.#parts.sharedCaches.corrected(record, reply) !== reply) return reply
     // A package's lists depend on the files that are denied to the caller, and so do the members of a virtual repository.

@@ -47,7 +47,7 @@ import { type RequestTarget, Resolver, subjectOf } from './resolver.js'
 import { RootRoutes } from './root-routes.js'
 import { RouteCalls, type RoutedRequest } from './route-calls.js'
 import { SharedCaches } from './shared-caches.js'
-import { readsAny, withoutUnheldMembers } from './unheld-members.js'
+import { UnheldMembers } from './unheld-members.js'
 import type { RepositoryAddress } from './url-forms.js'
 import { RepositoryViews } from './views.js'
 
@@ -60,6 +60,7 @@ export class Registry {
   readonly #callers: Callers
   readonly #views: RepositoryViews
   readonly #forwarding: Forwarding
+  readonly #unheld: UnheldMembers
   readonly #publishMembers: PublishMembers
   readonly #roots: RootRoutes
   readonly #local: LocalAnswers
@@ -93,6 +94,7 @@ export class Registry {
       nowMs: options.nowMs ?? Date.now,
     })
     this.#forwarding = new Forwarding(primary, access, (record) => this.#views.hasUpstream(record))
+    this.#unheld = new UnheldMembers(primary, access, this.#views)
     const forward = primary && ((request: HttpRequest) => primary.forward(request))
     this.#roots = new RootRoutes({ ...options, callers: this.#callers, views: this.#views, forward })
     this.#publishMembers = new PublishMembers(access, metadata)
@@ -241,16 +243,13 @@ export class Registry {
   }
 
   /** The reply for a recorded file, as the format's own route gives it. */
-  async file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
-    const { access, primary } = this.#options
-    const mayDiffer = readsAny(access, principal, this.#views.unheldEarlierMembers(repository.record))
-    if (mayDiffer && primary?.reachable) return primary.forward(request)
+  file(repository: Repository, file: FileRecord, request: HttpRequest, principal: Principal): Promise<Reply> {
     const format = this.#resolver.format(repository.record.format)
     if (!format) throw formatMissingError(repository.record)
     const isPublic = this.#sharedCaches.mayKeep(repository.record)
-    const count = this.#countFor(principal, request)
-    const reply = await fileReply({ format, repository, request, isPublic, count }, file)
-    return mayDiffer ? withoutUnheldMembers(reply) : reply
+    const here = () =>
+      fileReply({ format, repository, request, isPublic, count: this.#countFor(principal, request) }, file)
+    return this.#unheld.answer(request, repository.record, principal, here)
   }
 
   /** A caller who may not see the repository gets the same reply as if it did not exist. */
@@ -323,7 +322,8 @@ export class Registry {
     const [sent, routed] = target.route?.writesIf ? await routedByBody(request, target) : [request, target]
     if (routed.route?.writes && routed.route.action !== 'read') refuseSnapshot(record)
     const handling = this.#publishMembers.targetFor(routed, request, principal)
-    const here = (asked: HttpRequest) => this.#local.answer({ request: asked, address, target: handling, principal })
+    const local = (asked: HttpRequest) => this.#local.answer({ request: asked, address, target: handling, principal })
+    const here = (asked: HttpRequest) => this.#unheld.answer(asked, record, principal, local)
     const reply = this.#forwarding.answer(sent, handling, caller, here)
     this.#options.ahead?.watch({ request, principal, record, path }, reply)
     return this.#sharedCaches.corrected(record, await reply)

@@ -5,14 +5,37 @@
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
 import type { Reply } from '../../http/reply.js'
+import { type HttpRequest, isRead } from '../../http/request.js'
 import type { Gate } from '../access/gate.js'
+import type { PrimaryForwarder } from './forwarding.js'
+import type { RepositoryViews } from './views.js'
 
 const INCOMPLETE = '299 - "This answer lacks a member that this node may not hold, and the primary cannot be asked"'
 
-export function readsAny(gate: Gate, principal: Principal, members: readonly RepositoryRecord[]): boolean {
-  return members.some((member) => gate.allowedPrefixes(principal, member, ['read']).length > 0)
+export class UnheldMembers {
+  readonly #primary: PrimaryForwarder | undefined
+  readonly #gate: Gate
+  readonly #views: Pick<RepositoryViews, 'unheldEarlierMembers'>
+
+  constructor(primary: PrimaryForwarder | undefined, gate: Gate, views: Pick<RepositoryViews, 'unheldEarlierMembers'>) {
+    this.#primary = primary
+    this.#gate = gate
+    this.#views = views
+  }
+
+  /** `here` answers at this machine. */
+  answer(
+    request: HttpRequest,
+    record: RepositoryRecord,
+    principal: Principal,
+    here: (request: HttpRequest) => Promise<Reply>,
+  ): Promise<Reply> {
+    const mayRead = (member: RepositoryRecord) => this.#gate.allowedPrefixes(principal, member, ['read']).length > 0
+    if (!isRead(request) || !this.#views.unheldEarlierMembers(record).some(mayRead)) return here(request)
+    return this.#primary?.reachable ? this.#primary.forward(request) : here(request).then(withWarning)
+  }
 }
 
-export function withoutUnheldMembers(reply: Reply): Reply {
+function withWarning(reply: Reply): Reply {
   return { ...reply, headers: { warning: INCOMPLETE, ...reply.headers, 'cache-control': 'no-store' } }
 }
