@@ -1,7 +1,6 @@
 /** The images and packages that have an affected version inside, for the page of who-uses and for that of an advisory. */
 import type { z } from 'zod'
 import { containerList, type containersShape } from '../../../protocol/rest/shapes/who-uses.js'
-import { someOf } from '../../../protocol/runtime/some-of.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { row, table } from '../../table.js'
@@ -34,7 +33,7 @@ export function imagesByTag(images: readonly ContainingImage[]): (ContainingImag
 }
 
 export function tagsInWords({ tags, more_tags }: { tags: string[]; more_tags: number }): string {
-  return someOf(tags, tags.length, tags.length + more_tags)
+  return tags.join(', ') + (more_tags > 0 ? ` and ${more_tags} more` : '')
 }
 
 export function containerSections({ images, containing_packages: packages }: Containers): Content {
