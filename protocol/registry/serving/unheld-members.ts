@@ -1,6 +1,6 @@
 /**
  * A limited node cannot know whether an earlier member of a virtual repository, which it may not hold, has other bytes under the same name.
- * So the primary answers those who may read that member. While the node is cut off, it answers from the members that it has, and says so.
+ * The primary therefore answers the readers of that member. A node that is cut off answers from the members that it has, and says so.
  */
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
