@@ -86,16 +86,13 @@ export function manifestText(manifest: VaultManifest): string {
 
 /** Throws `corrupt` for a damaged manifest, and `invalid` for one of another version. */
 export function parseManifest(text: string, path: string): VaultManifest {
-  return readChecked(text, shape, path)
+  return readChecked(text, shape, path, '. Move that file elsewhere to use the other backups')
 }
 
-export function readChecked<T>(text: string, known: z.ZodType<T>, path: string): T {
+export function readChecked<T>(text: string, known: z.ZodType<T>, path: string, remedy = ''): T {
   const read = checkedShape.safeParse(jsonIn(text))
   if (!read.success || read.data.sha256 !== checksum(read.data.manifest))
-    throw new RegistryError(
-      'corrupt',
-      `${path} in the backup is damaged. Move that file elsewhere to use the other backups`,
-    )
+    throw new RegistryError('corrupt', `${path} in the backup is damaged${remedy}`)
   const manifest = known.safeParse(read.data.manifest)
   if (manifest.success) return manifest.data
   throw new RegistryError('invalid', `${path} in the backup was written by another version of Cairn; use that one`)
