@@ -130,6 +130,15 @@ describe('what a caller is told', () => {
     await estate.ok(estate.admin, 'POST', 'repositories/all/members', { member_key: 'hush' })
   })
 
+  it('the statistics of a virtual repository do not reveal that a hidden member has a path, too', async () => {
+    const shown = () => estate.ok('', 'GET', 'repositories/all/statistics')
+    const before = await shown()
+    assert.ok(before.top.some(({ path }: { path: string }) => path === OPEN_FILE))
+    await estate.ok(estate.olga, 'PUT', '/repository/hush/plain', publishDocument({ name: 'plain', version: '1.0.0' }))
+    assert.deepEqual(await shown(), before)
+    await estate.ok(estate.olga, 'DELETE', `repositories/hush/artifacts/${OPEN_FILE}`)
+  })
+
   it('a project counts only the bytes of repositories that the caller may see', async () => {
     assert.ok((await estate.ok(estate.olga, 'GET', 'projects/team')).used_bytes > 0)
     assert.equal((await estate.ok(await estate.token('read:elsewhere'), 'GET', 'projects/team')).used_bytes, 0)

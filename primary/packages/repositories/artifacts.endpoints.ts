@@ -153,7 +153,8 @@ function propertyEndpoints(options: ArtifactsOptions) {
 
 /**
  * Downloads through a virtual repository are counted by path alone, and stay when a member is taken out. So only auditors get all of them,
- * and others those of files in the members that they may see. The files of a snapshot are found in its source, whose rights it has.
+ * and others those of paths in the members that they may see. A path counts also if a hidden member has it too, since a gap would reveal that.
+ * The files of a snapshot are found in its source, whose rights it has.
  */
 function countedMembers(
   { gate, registry }: ArtifactsOptions,
@@ -162,12 +163,11 @@ function countedMembers(
 ): StatisticsQuery['members'] {
   if (repository.type !== 'virtual') return undefined
   const all = registry.members(repository).map(({ record }) => record)
-  const hidden = all.filter((record) => !gate.maySeeMetadata(principal, record))
-  if (hidden.length === 0 && gate.mayAudit(principal)) return undefined
+  const seen = all.filter((record) => gate.maySeeMetadata(principal, record))
+  const seesAll = seen.length === all.length
+  if (seesAll && gate.mayAudit(principal)) return undefined
   // The indexes of the virtual repository itself are about all members.
-  const seen = hidden.length === 0 ? [repository, ...all] : all.filter((record) => !hidden.includes(record))
-  const scopesOf = (records: RepositoryRecord[]) => records.flatMap((record) => [record.scope, sourceScope(record)])
-  return { seen: scopesOf(seen), hidden: scopesOf(hidden) }
+  return (seesAll ? [repository, ...all] : seen).flatMap((record) => [record.scope, sourceScope(record)])
 }
 
 /** Throws if an immutable tag names the version. */

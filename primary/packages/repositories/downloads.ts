@@ -21,8 +21,8 @@ export interface Statistics {
 export interface StatisticsQuery {
   path?: string | undefined
   days: number
-  /** Only paths that a repository among `seen` has, and none among `hidden`. Both are scopes. Default: all paths. */
-  members?: { seen: string[]; hidden: string[] } | undefined
+  /** Only paths that a repository with one of these scopes has. Default: all paths. */
+  members?: string[] | undefined
 }
 
 /** The sums for packages and repositories, which get the counts of files once these are written. */
@@ -121,21 +121,20 @@ export class Downloads {
   async statistics(scope: string, { path, days, members }: StatisticsQuery): Promise<Statistics> {
     await this.flush()
     const since = new Date(this.#nowMs() - (days - 1) * 86_400_000).toISOString().slice(0, 10)
-    const isIn = (scopes: string) =>
-      `exists (select from record where ${IS_FILE_BY_KEY} and record.scope = any(${scopes}) and name = path offset 0)`
+    const isInMember = `exists (select from record where ${IS_FILE_BY_KEY} and record.scope = any($3) and name = path offset 0)`
     const asked = `from download where scope = $1 and ${path === undefined ? '$2::text is null' : 'path = $2'}`
     // A path is looked up in every member, so that happens once for all its days and for all three sums.
-    const isShown = `path in (select path from (select distinct path ${asked} offset 0) as paths where ${isIn('$3')} and not ${isIn('$4')})`
+    const isShown = `path in (select path from (select distinct path ${asked} offset 0) as paths where ${isInMember})`
     const listOf = (query: string) => `(select coalesce(json_agg(listed), '[]') from (${query}) as listed)`
-    const recent = 'sum(count) as count from shown where day >= $5 and count > 0'
+    const recent = 'sum(count) as count from shown where day >= $4 and count > 0'
     const { rows } = await this.#pool.query<Omit<Statistics, 'lastAt'> & { last: Date | null }>(
       `with shown as materialized (
-         select path, day, count, last_at ${asked} and ${members ? isShown : '$3::text[] is null and $4::text[] is null'})
+         select path, day, count, last_at ${asked} and ${members ? isShown : '$3::text[] is null'})
        select coalesce(sum(count), 0)::float as total, max(last_at) as last,
          ${listOf(`select to_char(day, 'YYYY-MM-DD') as day, ${recent} group by shown.day order by shown.day`)} as days,
          ${listOf(`select path, ${recent} group by path order by 2 desc, path limit ${TOP}`)} as top
        from shown`,
-      [scope, path, members?.seen, members?.hidden, since],
+      [scope, path, members, since],
     )
     const { last, ...sums } = rows[0] ?? { total: 0, last: null, days: [], top: [] }
     return { ...sums, lastAt: last?.toISOString() }
