@@ -94,6 +94,24 @@ it('who-uses counts downloads through virtual repositories and snapshots, and th
   assert.equal(await downloads(), 11 * ways.length)
 })
 
+it('who-uses lists a downloader once, also if several members of a virtual repository have the version', async (t) => {
+  const fleet = await testFleet({ nodes: 0 })
+  t.after(() => fleet.close())
+  const api = (method: string, path: string, body?: object) => fleet.api(method, `/api/v1/${path}`, body)
+  await api('PATCH', 'safeguards', { downloader_days: 30 })
+  const members = ['one', 'other']
+  for (const key of members) {
+    await api('POST', 'repositories', { key, format: 'npm', is_public: true })
+    await publishNpm(fleet, key, 'worm', '1.0.0')
+  }
+  await api('POST', 'repositories', { key: 'all', format: 'npm', is_public: true, repo_type: 'virtual', members })
+  for (const key of ['all', 'other']) assert.equal(await downloadNpm(fleet.primaryUrl, key, 'worm', '1.0.0'), '200')
+  const counts = async () =>
+    whoUsesShape.parse(await api('GET', 'who-uses?q=worm')).downloaders?.map((one) => one.count)
+  await until(async () => (await counts())?.includes(2) === true)
+  assert.deepEqual(await counts(), [2])
+})
+
 it('who-uses gives no all-clear for a removed version that somebody downloaded or a snapshot keeps, nor when its repository is deleted', async (t) => {
   const fleet = await testFleet({ nodes: 0 })
   t.after(() => fleet.close())

@@ -41,7 +41,7 @@ export async function recordedDownloaders(
   parts: { pool: Pick<pg.Pool, 'query'>; metadata: Metadata },
   search: DownloaderSearch,
   limit: number,
-): Promise<{ downloaders: ListedDownloaders; gaps: Gap[] }> {
+): Promise<{ downloaders: ListedDownloaders; hasMore: boolean; gaps: Gap[] }> {
   const { pool, metadata } = parts
   const { question, stored, frozen, scopesOf } = search
   const removed = await removedVersions(parts, question, search.visibility)
@@ -49,12 +49,9 @@ export async function recordedDownloaders(
   const deleted = await versionsOfDeleted(parts, question, repositories)
   const former = [...removed.found, ...deleted.found]
   const versions = [...stored, ...former]
-  const rows = await downloadersOf(pool, versions, scopesOf, limit)
-  const downloaders = listed(rows, versions)
-  // A download from a snapshot also counts for its source.
-  const keyOf = (one: ListedDownloaders[number]) => JSON.stringify([one.user, one.address, one.package, one.version])
-  const known = new Set(downloaders.map(keyOf))
-  const ofSnapshots = listed(await downloadersOfPaths(pool, frozen, scopesOf, limit), frozen)
+  const rows = await downloadersOf(pool, versions, scopesOf, limit + 1)
+  const ofSnapshots = await downloadersOfPaths(pool, frozen, scopesOf, limit + 1)
+  const downloaders = distinct([...listed(rows, versions), ...listed(ofSnapshots, frozen)])
   const gaps = rows
     .flatMap(({ version }) => former[version - stored.length] ?? [])
     .map(({ details, repository: { key, scope } }): Gap => {
@@ -62,9 +59,8 @@ export async function recordedDownloaders(
       return { kind: 'uncertain', reason: `${labelOf(details.shown)} ${fate}, but its downloaders may still use it` }
     })
   return {
-    downloaders: [...downloaders, ...ofSnapshots.filter((one) => !known.has(keyOf(one)))].sort((a, b) =>
-      b.downloaded_at.localeCompare(a.downloaded_at),
-    ),
+    downloaders: downloaders.slice(0, limit),
+    hasMore: [downloaders, rows, ofSnapshots].some(({ length }) => length > limit),
     gaps: [
       ...distinctGaps(gaps).slice(0, MOST_NAMED),
       ...removed.gaps,
@@ -79,6 +75,20 @@ function listed(rows: readonly VersionDownloader[], versions: readonly FoundUse[
     const shown = versions[version]?.details.shown
     return shown ? { user: user || null, address, ...shown, count, downloaded_at: lastAt.toISOString() } : []
   })
+}
+
+/**
+ * One download counts for every member of a virtual repository that has the version, and for a snapshot as well as its source. So the rows of
+ * a downloader and a version become one, with the highest count rather than the sum. The newest comes first.
+ */
+function distinct(rows: ListedDownloaders): ListedDownloaders {
+  const kept = new Map<string, ListedDownloaders[number]>()
+  for (const row of rows.toSorted((a, b) => b.downloaded_at.localeCompare(a.downloaded_at))) {
+    const key = JSON.stringify([row.user, row.address, row.package, row.version])
+    const newest = kept.get(key) ?? row
+    kept.set(key, { ...newest, count: Math.max(newest.count, row.count) })
+  }
+  return [...kept.values()]
 }
 
 /** Only the file of a mirrored package names its source package, and the files of a deleted repository are gone. */

@@ -102,7 +102,7 @@ export async function reportUses(
       ? recordedDownloaders(
           parts,
           { question: searched, meant, visibility, stored: found.stored, frozen: frozen.found, scopesOf },
-          limit + 1,
+          limit,
         )
       : undefined,
     imageNamesOf(
@@ -186,9 +186,9 @@ export async function reportUses(
       is_certain: file.isCertain,
     })),
     projects: [...new Set(projects.filter((key) => typeof key === 'string'))].sort(),
-    downloaders: recorded?.downloaders.slice(0, limit) ?? null,
+    downloaders: recorded?.downloaders ?? null,
     ...blockStateIn(inspected, question, meant),
-    has_more: hasMore || (recorded?.downloaders.length ?? 0) > limit,
+    has_more: hasMore || recorded?.hasMore === true,
     is_complete: isCurrent && areDependenciesKnown,
   }
 }
