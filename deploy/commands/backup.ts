@@ -39,7 +39,9 @@ export function backupCommand(terminal: Terminal, ended: (code: number) => void)
     .option('--no-keys', 'leave out the keys, which allow anyone who has them to sign for this fleet')
     .option('--no-blobs', 'leave out the blobs')
     .action((folder: string | undefined, flags: CreateFlags) => create(folder, flags, terminal, ended))
-  add('list', 'list the backups').action((folder: string | undefined, flags: Flags) => list(folder, flags, terminal))
+  add('list', 'list the backups').action((folder: string | undefined, flags: Flags) =>
+    list(folder, flags, terminal, ended),
+  )
   add('verify', 'read a whole backup and verify it')
     .option('--backup-id <id>', 'which backup; default: the newest')
     .option('--recovery-key-file <file>', 'also open the backup with this recovery key, and compare its contents')
@@ -156,24 +158,31 @@ function leftOutSentence(count: number): string {
   return `${count} recorded blobs were not at the primary and were left out. That is usual for replaced and removed files, old indexes and files of upstreams; the job scrub checks all files.`
 }
 
-async function list(folder: string | undefined, flags: Flags, terminal: Terminal): Promise<void> {
+async function list(
+  folder: string | undefined,
+  flags: Flags,
+  terminal: Terminal,
+  ended: (code: number) => void,
+): Promise<void> {
   const { backupJson } = await import('../../primary/backups/contents/manifest.js')
   const { settings } = await settingsOf(folder, flags, terminal)
-  const found = await withBackups(settings, async (vault) => {
-    const all: ReturnType<typeof backupJson>[] = []
-    for await (const backup of vault.backups()) all.push(backupJson(backup))
-    return all
-  })
+  const { backups, damaged } = await withBackups(settings, (vault) => vault.listing())
+  const found = backups.map(backupJson)
   const row = (one: (typeof found)[number]) => [one.id, one.at, one.full_at, one.number, one.blobs, size(one.bytes)]
   const [newest, first] = [found[0], found.find(({ begun_at }) => begun_at !== null)]
   print(terminal, flags, found, () =>
     [
       table(['BACKUP', 'AT', 'FULL', 'CHANGES', 'BLOBS', 'SIZE'], found.map(row)),
-      ...(newest && first
+      ...(newest && first && damaged.length === 0
         ? ['', `Any moment from ${first.begun_at} to ${newest.at} can be restored with the recovery key.`]
         : []),
     ].join('\n'),
   )
+  for (const path of damaged)
+    terminal.err.write(
+      `${path} is damaged, so its backup cannot be restored. Move that file elsewhere, and make a new backup.\n`,
+    )
+  if (damaged.length > 0) ended(EXIT.mismatch)
 }
 
 async function verify(

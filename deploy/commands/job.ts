@@ -110,8 +110,14 @@ function outcomeOf({ state, error, result, progress }: ListedJob): string {
   if (state === 'running') return progressOf(progress) ?? ''
   if (typeof error === 'string') return error
   return fieldsOf(result)
-    .map(([name, value]) => `${name} ${value}`)
+    .map(([name, value]) => phraseOf(name, value))
     .join(', ')
+}
+
+/** A field such as `is full` reads as "full" or "not full". */
+function phraseOf(name: string, value: string): string {
+  if (!name.startsWith('is ')) return `${name} ${value}`
+  return name.replace('is ', value === 'true' ? '' : 'not ')
 }
 
 function progressOf(progress: ListedJob['progress']): string | undefined {

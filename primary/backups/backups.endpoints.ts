@@ -33,12 +33,16 @@ export function backupEndpoints({ backups, repositoryRestores, storageChecks, jo
       summary: 'Lists backups, the newest first',
       access: 'auditor',
       reply: backupList,
-      handle: async () => ({
-        items: (await backups.list()).map(backupJson),
-        is_on: backups.isOn,
-        is_late: backups.isLate,
-        newest_at: backups.newestAt,
-      }),
+      handle: async () => {
+        const found = await backups.list()
+        return {
+          items: found.backups.map(backupJson),
+          damaged: found.damaged,
+          is_on: backups.isOn,
+          is_late: backups.isLate,
+          newest_at: backups.newestAt,
+        }
+      },
     }),
     endpoint({
       name: 'backups.verify',

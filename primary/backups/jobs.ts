@@ -14,7 +14,7 @@ import type { PrimaryStorage } from '../storage/open.js'
 import { lostIn } from './contents/manifest.js'
 import { discardDamaged } from './discard.js'
 import { openPlace } from './settings/open-place.js'
-import { timeOf, type Vault, type VaultBackup } from './vault.js'
+import { timeOf, type Vault, type VaultListing } from './vault.js'
 import { type VaultReports, type VaultWork, vaultTask } from './vault-task.js'
 
 export interface VaultJobsParts {
@@ -130,14 +130,10 @@ export class BackupWatch {
     this.#newestMs = last?.endedAt === undefined ? undefined : Date.parse(last.endedAt)
   }
 
-  async list(): Promise<VaultBackup[]> {
-    if (!this.isOn) return []
+  async list(): Promise<VaultListing> {
+    if (!this.isOn) return { backups: [], damaged: [] }
     await this.refresh()
-    return await this.use(async (vault) => {
-      const found: VaultBackup[] = []
-      for await (const backup of vault.backups()) found.push(backup)
-      return found
-    })
+    return await this.use((vault) => vault.listing())
   }
 
   async note(vault: Vault, id: string | undefined): Promise<void> {

@@ -37,6 +37,13 @@ export interface VaultBackup {
   copy?: EarlierCopy
 }
 
+export interface VaultListing {
+  /** The newest first. */
+  backups: VaultBackup[]
+  /** The paths of the manifests that are damaged. */
+  damaged: string[]
+}
+
 export interface BegunEpoch {
   epoch: number
   /** Position at which it began. */
@@ -147,7 +154,7 @@ export class Vault {
     const newest = named ?? (await this.#newest())
     if (!target) return newest
     let found: VaultBackup | undefined
-    for await (const backup of named ? [named] : this.backups()) {
+    for await (const backup of named ? [named] : this.#backups()) {
       const { at, epoch, number } = backup.manifest
       // In another epoch, the same number stands for another change.
       const isSameLog = 'time' in target || !found || found.manifest.epoch === epoch
@@ -165,7 +172,7 @@ export class Vault {
   /** Backups that were made before a restore count only if there are no others, so that an interrupted restore can be repeated. */
   async #newest(): Promise<VaultBackup> {
     let newest: VaultBackup | undefined
-    for await (const backup of this.backups()) {
+    for await (const backup of this.#backups()) {
       if (backup.manifest.reason !== 'restore') return backup
       newest ??= backup
     }
@@ -173,9 +180,19 @@ export class Vault {
     throw new RegistryError('missing', `There is no backup in ${this.place}; \`cairn backup create\` makes one`)
   }
 
-  /** The newest first. */
-  async *backups(): AsyncGenerator<VaultBackup, void, undefined> {
+  /** The newest first. A damaged manifest throws, so that a restore never passes over the backup that was meant. */
+  async *#backups(): AsyncGenerator<VaultBackup, void, undefined> {
     for (const id of await this.ids()) yield await this.backup(id)
+  }
+
+  async listing(): Promise<VaultListing> {
+    const listing: VaultListing = { backups: [], damaged: [] }
+    for (const id of await this.ids()) {
+      const backup = await this.readable(id)
+      if (backup) listing.backups.push(backup)
+      else if (await this.files.has(manifestPath(id))) listing.damaged.push(manifestPath(id))
+    }
+    return listing
   }
 
   /** Completes a backup. */

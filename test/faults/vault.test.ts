@@ -24,6 +24,7 @@ import { DECLARED } from '../../primary/features.js'
 import { parseRecoveryKey } from '../../protocol/contract/recovery/key.js'
 import { logger } from '../../protocol/process/observe/log.js'
 import type { PrimarySettings } from '../../protocol/process/settings.js'
+import { backupList } from '../../protocol/rest/shapes/backups.js'
 import type { Failpoint } from '../../protocol/runtime/failpoint.js'
 import { cairn } from '../deploy/scripted.js'
 import { BOOK_REPOSITORIES, Book } from '../support/book.js'
@@ -134,6 +135,20 @@ describe('backups at a place', () => {
       listed.map(({ id }) => id),
       [second.id, first.id],
     )
+  })
+
+  it('a damaged manifest is named, and the other backups are still listed', async (t) => {
+    const damaged = `backups/${first.id}.json`
+    const file = join(dir, 'place', damaged)
+    const whole = await readFile(file)
+    t.after(() => writeFile(file, whole))
+    await writeFile(file, whole.subarray(0, 100))
+    const { code, out, err } = await run('list')
+    assert.deepEqual([code, out.includes(second.id), out.includes(first.id)], [7, true, false])
+    assert.doesNotMatch(out, /Any moment/)
+    assert.ok(err.startsWith(`${damaged} is damaged`), err)
+    const listed = backupList.parse(await fleet.api('GET', '/api/v1/backups'))
+    assert.deepEqual([listed.items.map(({ id }) => id), listed.damaged], [[second.id], [damaged]])
   })
 
   it('backups have every file that was acknowledged before them, also while others are published', async () => {

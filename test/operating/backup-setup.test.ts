@@ -92,6 +92,23 @@ describe('backups that are set up while the primary runs', () => {
     assert.match(await command('backup verify --recovery-key-file recovery.key'), /is whole/)
   })
 
+  it('cairn job list says in words whether a backup was full', async () => {
+    await backUp()
+    const client = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) }
+    assert.match(await command('job list --kind backup --state done', client), /, not full, .*\n.*, full, /)
+  })
+
+  it('names a damaged manifest in the console, and promises no span of time then', async (t) => {
+    const [name] = await readdir(at('place/backups'))
+    const file = at(`place/backups/${name}`)
+    const whole = await readFile(file)
+    t.after(() => writeFile(file, whole))
+    await writeFile(file, '{')
+    const { text } = await (await logIn()).get(PAGE)
+    assert.ok(text.includes(`<code>backups/${name}</code> is damaged`))
+    assert.doesNotMatch(text, /Any moment/)
+  })
+
   it('shows the form for another place when the backups cannot be read', async () => {
     await rename(at('place'), at('away'))
     await writeFile(at('place'), '')

@@ -38,7 +38,7 @@ export const backupPages: readonly AdminPage[] = [
         throw error
       })
       if (typeof found === 'string') return setup(`The backups cannot be read. ${found}.`)
-      const { items, is_on, is_late, newest_at } = found
+      const { items, damaged, is_on, is_late, newest_at } = found
       if (settings.is_suspended) return setup(SUSPENDED)
       if (!is_on)
         return setup(
@@ -66,10 +66,11 @@ export const backupPages: readonly AdminPage[] = [
           ),
         )
       const schedule = (await rest.get(api`/job-schedules`, scheduleList)).items.find(({ kind }) => kind === 'backup')
-      const first = items.find(({ begun_at }) => begun_at !== null)?.begun_at
+      const first = damaged.length === 0 && items.find(({ begun_at }) => begun_at !== null)?.begun_at
       return {
         title: 'Backups',
         content: html`${is_late && html`<p class="problem" role="alert">${newest_at === null ? 'The first backup is overdue' : 'The newest backup is too old'}. The last run of the job says why.</p>`}${missingKey}
+${damaged.map((file) => html`<p class="problem" role="alert">The manifest <code>${file}</code> is damaged, so its backup cannot be restored. Move that file elsewhere, and make a new backup.</p>`)}
 ${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
 ${schedule && html`<p>Schedule: ${schedule.is_paused ? 'paused' : html`${rhythmOf(schedule)}. The next run is due at ${moment(schedule.next_at)}`}.</p>`}
 <div class="actions">${administers && !missingKey && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>

@@ -19,6 +19,7 @@ export const backupShape = z
 export const backupList = z
   .object({
     items: z.array(backupShape),
+    damaged: z.array(z.string()).meta({ description: 'Paths of damaged manifests, whose backups are not listed' }),
     is_on: z.boolean().meta({ description: 'Whether the primary has a place for backups' }),
     is_late: z.boolean().meta({ description: 'Whether the newest one is older than it should be' }),
     newest_at: time.nullable(),
