@@ -1,4 +1,4 @@
-/** The name in the trials of `cairn connect --check`. test/clients/connect.test.ts has the real clients. */
+/** The name in the trials of `cairn connect --check`. test/clients/connect-mirrors.test.ts has the real clients. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
