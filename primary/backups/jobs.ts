@@ -111,7 +111,7 @@ export class BackupWatch {
     const { place } = this
     if (place === undefined) return await this.#recall()
     try {
-      await this.use(async (vault) => this.note(vault, (await vault.ids())[0]))
+      await this.use((vault) => this.note(vault))
     } catch (error) {
       if (place === this.place) this.#readError = reasonOf(error)
       throw error
@@ -136,13 +136,15 @@ export class BackupWatch {
     return await this.use((vault) => vault.listing())
   }
 
-  async note(vault: Vault, id: string | undefined): Promise<void> {
-    const newest = id === undefined ? undefined : await vault.readable(id)
+  /** A backup with a damaged manifest does not count. If it is the newest, a restore would stop at it, so that is an error, too. */
+  async note(vault: Vault): Promise<void> {
+    const { backups, damaged } = await vault.listing(1)
+    const [newest] = backups
     // The place may have been changed during a backup.
     if (vault.place !== this.place) return
     this.#lost = newest ? lostIn(newest.manifest) : 0
-    this.#readError = undefined
-    this.#newestMs = id === undefined ? undefined : Date.parse(timeOf(id))
+    this.#readError = damaged.length > 0 ? `The manifest ${damaged[0]} is damaged` : undefined
+    this.#newestMs = newest && Date.parse(timeOf(newest.id))
   }
 
   async use<T>(work: (vault: Vault, settings: BackupSettings) => Promise<T>): Promise<T> {
@@ -192,11 +194,13 @@ export function defineVaultJobs(
             at: new Date(nowMs()),
           }
           const { damaged, lost, ...report } = await run(vault, work, job)
-          await watch.note(vault, report.id)
+          await watch.note(vault)
           for (const digest of damaged.slice(0, SHOWN)) job.log(`${digest} is damaged here and was left out`)
           for (const { repository, path } of lost) job.log(`${repository}/${path} is lost here and was left out`)
           // By a wrong date, this backup would make others look old.
-          const { removed } = storage.clock.mayDelete ? await run(vault, { kind: 'prune', keep }, job) : { removed: [] }
+          const { removed } = storage.clock.mayDelete
+            ? await run(vault, { kind: 'prune', keep }, job).catch((error) => notPruned(report.id, error))
+            : { removed: [] }
           if (lost.length > 0)
             throw incomplete(
               report.id,
@@ -244,6 +248,12 @@ export function defineVaultJobs(
         }),
     }),
   )
+}
+
+/** Damage in an older backup stops the pruning, which must not read as if no backup had been made. */
+function notPruned(id: string, cause: unknown): never {
+  if (!(cause instanceof RegistryError && cause.kind === 'corrupt')) throw cause
+  throw new RegistryError('corrupt', `The backup ${id} was made, but pruning has stopped: ${cause.message}`, { cause })
 }
 
 function incomplete(id: string, count: number, names: readonly string[]): RegistryError {

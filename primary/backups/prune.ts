@@ -71,7 +71,8 @@ export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: Abort
     const found: Pick<VaultManifest, 'at' | 'epoch' | 'reason'>[] = []
     for (const id of ids) {
       const manifest = (await vault.readable(id))?.manifest
-      found.push(manifest ?? { at: timeOf(id), epoch: found.at(-1)?.epoch ?? 0, reason: 'schedule' })
+      // Somebody may have asked for a backup whose manifest is damaged, so it gets the longer of the two lives.
+      found.push(manifest ?? { at: timeOf(id), epoch: found.at(-1)?.epoch ?? 0, reason: 'request' })
     }
     const kept = keptOf(found, keep)
     const report: PruneReport = { removed: [], kept: ids.filter((_, index) => kept.has(index)), files: 0 }

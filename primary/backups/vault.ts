@@ -185,9 +185,11 @@ export class Vault {
     for (const id of await this.ids()) yield await this.backup(id)
   }
 
-  async listing(): Promise<VaultListing> {
+  /** Reads manifests, the newest first, until `most` of them were undamaged. */
+  async listing(most = Number.POSITIVE_INFINITY): Promise<VaultListing> {
     const listing: VaultListing = { backups: [], damaged: [] }
     for (const id of await this.ids()) {
+      if (listing.backups.length === most) break
       const backup = await this.readable(id)
       if (backup) listing.backups.push(backup)
       else if (await this.files.has(manifestPath(id))) listing.damaged.push(manifestPath(id))

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, describe, it } from 'node:test'
+import { after, before, describe, it, type TestContext } from 'node:test'
 import { backupSettingsResource } from '../../protocol/rest/resources/backup-settings.js'
 import { jobList, jobShape } from '../../protocol/rest/shapes/jobs.js'
 import { cairn } from '../deploy/scripted.js'
@@ -93,20 +93,35 @@ describe('backups that are set up while the primary runs', () => {
   })
 
   it('cairn job list says in words whether a backup was full', async () => {
+    // A backup is named by its second and its position in the log, so the next one needs a change.
+    await fleet.api('POST', '/api/v1/repositories', { key: 'changed', format: 'generic' })
     await backUp()
     const client = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.slice('Bearer '.length) }
     assert.match(await command('job list --kind backup --state done', client), /, not full, .*\n.*, full, /)
   })
 
-  it('names a damaged manifest in the console, and promises no span of time then', async (t) => {
-    const [name] = await readdir(at('place/backups'))
-    const file = at(`place/backups/${name}`)
-    const whole = await readFile(file)
-    t.after(() => writeFile(file, whole))
-    await writeFile(file, '{')
+  /** Damages the manifest of a backup until the test ends, and returns its path in the place. 0 is the oldest, and -1 the newest. */
+  async function damageManifest(t: TestContext, index: number): Promise<string> {
+    const path = `backups/${(await readdir(at('place/backups'))).sort().at(index)}`
+    const whole = await readFile(at(`place/${path}`))
+    t.after(() => writeFile(at(`place/${path}`), whole))
+    await writeFile(at(`place/${path}`), '{')
+    return path
+  }
+
+  it('the console, the doctor and the metrics report it when the newest manifest is damaged', async (t) => {
+    const path = await damageManifest(t, -1)
     const { text } = await (await logIn()).get(PAGE)
-    assert.ok(text.includes(`<code>backups/${name}</code> is damaged`))
+    assert.ok(text.includes(`<code>${path}</code> is damaged`))
     assert.doesNotMatch(text, /Any moment/)
+    assert.ok(JSON.stringify(await fleet.api('GET', '/api/v1/doctor')).includes(`The manifest ${path} is damaged`))
+    assert.match(await metrics(), /^cairn_backup_missing\S* 1$/m)
+  })
+
+  it('does not prune a recent backup whose manifest is damaged, and says that the new backup was made', async (t) => {
+    const path = await damageManifest(t, 0)
+    await assert.rejects(backUp(), new RegExp(`was made, but pruning has stopped: ${path} in the backup is damaged`))
+    assert.equal(await readFile(at(`place/${path}`), 'utf8'), '{')
   })
 
   it('shows the form for another place when the backups cannot be read', async () => {
