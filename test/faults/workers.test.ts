@@ -71,6 +71,13 @@ describe('the primary and its own worker', () => {
     assert.equal(await downloadNpm(fleet.primary.url, key, 'meanwhile', '1.0.0'), '200')
   }
 
+  /** A request whose reply was lost may or may not have made its job. */
+  async function findOrStartRetention(key: string): Promise<string> {
+    const made = `select id from job where kind = 'retention' and input::json ->> 'repository' = $1`
+    const { rows } = await database.pool.query<{ id: string }>(made, [key])
+    return rows[0]?.id ?? (await startRetention(fleet, key))
+  }
+
   for (const [killed, steps] of Object.entries(TASK_STEPS))
     for (const step of steps)
       it(`retention ends with each version removed once if the ${killed} is killed at ${step}`, async () => {
@@ -78,14 +85,17 @@ describe('the primary and its own worker', () => {
         await withOldVersions(fleet, step)
         await primary.kill('SIGTERM')
         await primary.start(step)
-        const id = await startRetention(fleet, step)
+        // The primary can reach the step before it has answered.
+        const answered = await startRetention(fleet, step).catch((error: unknown) => {
+          if (killed !== 'primary' || !(error instanceof TypeError)) throw error
+        })
         if (killed === 'primary') {
           await primary.ended()
           assert.equal(primary.exit, 'SIGKILL')
           await endClaims(database.pool)
           await primary.start()
         } else await until(async () => (await metric(primary.url, 'cairn_workers_lost_total')) === 1)
-        await assertRetained(fleet, database.pool, step, id)
+        await assertRetained(fleet, database.pool, step, answered ?? (await findOrStartRetention(step)))
       })
 
   it('a write that a killed worker had sent never arrives, and the job is repeated', async () => {
