@@ -190,7 +190,7 @@ export const backupPlace: Kind<string> = {
 }
 
 export const keptBackups: Kind<{ days: number; weeks: number; months: number }> = {
-  takes: 'numbers of days, weeks and months, such as 7d,4w,12m',
+  takes: 'three numbers, of days, weeks and months, such as 7d,4w,12m',
   parse: keepIn,
 }
 

@@ -29,6 +29,7 @@ import { withVaultLock } from './place/lock.js'
 import { readKeys } from './rescue/key-files.js'
 import { type SealingSetup, withSealing } from './sealing.js'
 import { ahead } from './streams.js'
+import { totalOf } from './total.js'
 import { keyName, type Vault } from './vault.js'
 
 export interface VaultCreateOptions {
@@ -109,8 +110,8 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
     const lost =
       blobs.leftOut.length === 0 ? [] : await withSnapshot(url, (client) => lostFiles(client, blobs.leftOut, kept))
     const lostBlobs = [...new Map(lost.map(({ digest, size }) => [digest, { digest, size }])).values()]
+    const total = base ? await totalOf(vault, base.blobs, blobs, signal) : blobs
     checkLock()
-    const before = base?.blobs ?? { count: 0, bytes: 0, lists: [] }
     const { added, absent, damaged, leftOut, retried } = blobs
     const id = await vault.add({
       layout: 2,
@@ -121,9 +122,9 @@ export async function addBackup(vault: Vault, options: VaultCreateOptions): Prom
       ...database,
       keys: keys.digest,
       blobs: {
-        count: before.count + (base ? blobs.added : blobs.count),
-        bytes: before.bytes + (base ? blobs.addedBytes : blobs.bytes),
-        lists: [...before.lists, ...blobs.lists],
+        count: total.count,
+        bytes: total.bytes,
+        lists: total.lists,
         ...(leftOut.length > 0 && { leftOut: leftOut.length, retried }),
         ...(lost.length > 0 && { lostCount: lostBlobs.length, lost: lostBlobs.slice(0, MOST_NAMED) }),
       },

@@ -29,6 +29,12 @@ export interface KeptBackups {
   months: number
 }
 
+export interface PruneOptions {
+  signal?: AbortSignal
+  /** Is told what has been removed so far. */
+  onProgress?: (report: PruneReport) => void
+}
+
 /** Files that several backups can need. */
 const SHARED = /^(lists|[0-9a-f]{16}\/(rows|blobs))\/[0-9a-f]{2}\/[0-9a-f]{64}$/
 /** Paths that are kept in memory, about. */
@@ -65,7 +71,11 @@ export function keptOf(
 }
 
 /** Throws `corrupt` before anything is removed if a backup that is kept does not say what it needs. */
-export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: AbortSignal): Promise<PruneReport> {
+export async function pruneVault(
+  vault: Vault,
+  keep: KeptBackups,
+  { signal, onProgress }: PruneOptions = {},
+): Promise<PruneReport> {
   return await withVaultLock(vault.files, 'prune', async (checkLock) => {
     const ids = await vault.ids()
     const found: Pick<VaultManifest, 'at' | 'epoch' | 'reason'>[] = []
@@ -90,6 +100,7 @@ export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: Abort
       if (part === 0) for (const id of report.removed) await vault.files.delete(manifestPath(id))
       // An interrupted run leaves files that nobody needs; the next one finds them.
       await vault.files.settle()
+      onProgress?.(report)
       const packs: ListedVaultFile[] = []
       for await (const file of vault.files.list('')) {
         const { path } = file
@@ -101,12 +112,14 @@ export async function pruneVault(vault: Vault, keep: KeptBackups, signal?: Abort
         checkLock()
         await vault.files.delete(path)
         report.files++
+        onProgress?.(report)
       }
       // Packs come last, since they need some of the space that was just freed.
       for (const pack of packs) {
         await pace.pause()
         const isNeeded = (digest: Digest) => stays(blobPath(keyOfPack(pack.path), digest))
         report.files += await prunePack(vault.files, pack, isNeeded, checkLock)
+        onProgress?.(report)
       }
     }
     return report

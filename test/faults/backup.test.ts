@@ -139,6 +139,9 @@ describe('a backup in a folder', () => {
     assert.deepEqual(await vault.ids(), before)
     const made = await run('create', 'backup', '--data', at('original'), '--json')
     assert.ok((JSON.parse(made.out) as { added: number }).added < 20, made.out)
+    const [newest, base] = (await vault.listing(2)).backups.map(({ manifest }) => manifest.blobs)
+    assert.ok(newest && base)
+    assert.deepEqual([newest.count - base.count, newest.bytes - base.bytes], [20, 20 * 250_000])
     assert.equal((await run('verify', 'backup')).code, INCOMPLETE)
   })
 

@@ -87,11 +87,12 @@ export const garbageTask = jobTask<GarbageTimes & { perSecond: number }, JobData
   run: async (input, job, context) => {
     const total = typeof job.previous?.examined === 'number' ? job.previous.examined : undefined
     // An interrupted collection begins anew, and what it had deleted counts.
-    const { deleted = 0, freedBytes = 0 } = (job.position ?? {}) as Partial<CollectedGarbage>
+    const { deleted = 0, freedBytes = 0, expiredUploads = 0 } = (job.position ?? {}) as Partial<CollectedGarbage>
     const withEarlier = (collected: CollectedGarbage) => ({
       ...collected,
       deleted: collected.deleted + deleted,
       freedBytes: collected.freedBytes + freedBytes,
+      expiredUploads: collected.expiredUploads + expiredUploads,
     })
     const onProgress = (now: CollectedGarbage): void =>
       job.progress(

@@ -39,7 +39,7 @@ const fields = {
     type: z
       .string()
       .max(64)
-      .refine(keepIn, 'must be numbers of days, weeks and months, such as 7d,4w,12m')
+      .refine(keepIn, 'must be three numbers, of days, weeks and months, such as 7d,4w,12m')
       .default(keepText(DEFAULT_KEEP)),
     label: 'Keep',
     hint: 'For how many days, weeks and months the newest backup of each is kept',

@@ -11,8 +11,11 @@ import type { RecordedBlob } from '../../../primary/backups/contents/backup-cont
 import { PackedBlobs } from '../../../primary/backups/contents/packed-blobs.js'
 import { FileSealer } from '../../../primary/backups/contents/sealed-file.js'
 import { pruneVault } from '../../../primary/backups/prune.js'
-import { blobPath, keyName, Vault } from '../../../primary/backups/vault.js'
+import { totalOf } from '../../../primary/backups/total.js'
+import { blobPath, keyName, listPath, Vault } from '../../../primary/backups/vault.js'
+import { pruneForJob } from '../../../primary/backups/vault-task.js'
 import { verifyBackup } from '../../../primary/backups/verify.js'
+import type { JobData } from '../../../primary/jobs/job.js'
 import { DISK } from '../../../primary/storage/content/place.js'
 import { newRecoveryKey, parseRecoveryKey, publicHalves } from '../../../protocol/contract/recovery/key.js'
 import { singleChunk } from '../../../protocol/runtime/chunks.js'
@@ -94,6 +97,34 @@ it('a backup with a file for each blob is continued with packs, and pruning remo
   await backUp(blobs.slice(1, 2))
   await pruneVault(vault, NEWEST)
   assert.deepEqual([await filesIn('packs'), await damaged()], [[], []])
+})
+
+it('the totals of a pruning job include what it removed before it was interrupted', async (t) => {
+  const { vault, blobs, backUp } = await storeOf(t, [10, 20, 30, 40])
+  await backUp(blobs, false)
+  await backUp(blobs.slice(0, 1), false)
+  const [newest, oldest] = await vault.ids()
+  const stop = new AbortController()
+  let position: JobData | undefined
+  const progress = ({ done }: { done: number }, reached?: JobData): void => {
+    position = reached
+    if (done === 2) stop.abort()
+  }
+  await assert.rejects(pruneForJob(vault, NEWEST, { position, progress, signal: stop.signal }), { name: 'AbortError' })
+  const report = await pruneForJob(vault, NEWEST, { position, progress, signal: t.signal })
+  assert.deepEqual(report, { removed: [oldest], kept: [newest], files: 4 })
+})
+
+it('an incremental backup counts each blob once, also if the place had it or a list of the base is damaged', async (t) => {
+  const { place, vault, blobs } = await storeOf(t, [1, 10, 100, 1000])
+  const listOf = (from: number, to: number) => vault.addList(blobs.slice(from, to))
+  const base = { count: 2, bytes: 11, lists: [await listOf(0, 1), await listOf(1, 2)] }
+  const more = { count: 4, bytes: 2110, added: 1, lists: [await listOf(1, 4), await listOf(3, 4)] }
+  await vault.files.settle()
+  const total = { count: 4, bytes: 1111, lists: [...base.lists, ...more.lists] }
+  assert.deepEqual(await totalOf(vault, base, more), total)
+  await writeFile(join(place, listPath(base.lists[0] ?? assert.fail())), 'damaged')
+  assert.deepEqual(await totalOf(vault, base, more), total)
 })
 
 it('a backup for a release without packs does not rely on blobs that are in packs', async (t) => {
