@@ -176,6 +176,9 @@ async function list(
       ...(newest && first && damaged.length === 0
         ? ['', `Any moment from ${first.begun_at} to ${newest.at} can be restored with the recovery key.`]
         : []),
+      ...(newest?.left_out
+        ? [`A restore lacks the files that were gone before a backup could copy them: ${newest.left_out} at most.`]
+        : []),
     ].join('\n'),
   )
   for (const path of damaged)

@@ -19,6 +19,7 @@ import { nodeSettings } from '../config/parts.js'
 import { credentialFor, loginToken } from '../credentials.js'
 import { withTemporaryFolder } from '../ephemeral.js'
 import { loadClientFormats } from '../format-modules/setting.js'
+import { lockFilesNaming } from '../lock/naming.js'
 import type { Home, Variables } from '../platform/home.js'
 import { makePrivate } from '../platform/private-file.js'
 import { startProgram } from '../platform/programs.js'
@@ -106,6 +107,10 @@ async function runBeside(
       { CAIRN_URL: node.url, ...pastProxy(terminal.environment), ...variables },
       terminal,
     )
+    for (const name of await lockFilesNaming(node.url, terminal.folder))
+      terminal.err.write(
+        `cairn: ${name} names the temporary node. Before you commit it, replace ${node.url} with the address of a node that stays\n`,
+      )
     const step = { program: command[0] ?? '', startedAt, exitCode, named: { name: buildName, number: buildNumber } }
     if (watch) await recordStep({ ...step, watch }, { url: node.url, token }, terminal)
     return exitCode

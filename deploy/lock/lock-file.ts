@@ -17,7 +17,7 @@ import { RegistryError } from '../../protocol/runtime/errors.js'
 import { decodeSavedText } from '../../protocol/runtime/saved-text.js'
 import { usageError } from '../exit-code.js'
 
-const MAX_BYTES = 64 * 1024 * 1024
+export const MAX_LOCK_BYTES = 64 * 1024 * 1024
 const MAX_FILES = 100
 
 export interface LockFileOptions {
@@ -80,7 +80,7 @@ async function readText(path: string): Promise<string> {
     throw new RegistryError('missing', `${path} cannot be read (${cause.code ?? cause.message})`, { cause })
   })
   try {
-    if ((await file.stat()).size > MAX_BYTES) throw usageError(`${path} is larger than a lock file can be`)
+    if ((await file.stat()).size > MAX_LOCK_BYTES) throw usageError(`${path} is larger than a lock file can be`)
     return decodeSavedText(await file.readFile(), path)
   } finally {
     await file.close()

@@ -24,8 +24,10 @@ export async function checkBackups(backups: BackupWatch, options: BackupCheckOpt
     ? 'Backups need a recovery key: run `cairn recovery create`, and then `cairn job run backup`'
     : `Check ${backups.place}, and run \`cairn job run backup\``
   if (readsPlace) await backups.refresh().catch(() => undefined)
-  if (backups.readError !== undefined)
-    return [failure(`The backups cannot be read: ${backups.readError}`, remedy, BACKUPS)]
+  if (backups.readError !== undefined) {
+    const move = backups.damaged && `Move that file out of ${backups.place}, and run \`cairn job run backup\``
+    return [failure(`The backups cannot be read: ${backups.readError}`, move ?? remedy, BACKUPS)]
+  }
   const text =
     backups.newestAt === null
       ? 'There is no backup yet'

@@ -46,6 +46,7 @@ export class BackupWatch {
   #jobs: Pick<Jobs, 'schedules' | 'list'> | undefined
   #isMissed = false
   #readError: string | undefined
+  #damaged: string | undefined
   #lost = 0
 
   constructor(settings: Pick<PrimarySettings, 'backups' | 'storage'>, nowMs: () => number) {
@@ -69,6 +70,7 @@ export class BackupWatch {
       this.#sinceMs = this.#nowMs()
       this.#newestMs = undefined
       this.#readError = undefined
+      this.#damaged = undefined
       this.#lost = 0
     }
     this.#settings = { ...this.#settings, backups }
@@ -81,6 +83,11 @@ export class BackupWatch {
   /** The reason why the last attempt to read the place failed. undefined: it succeeded. */
   get readError(): string | undefined {
     return this.#readError
+  }
+
+  /** The path of the newest backup's manifest, if it is damaged. */
+  get damaged(): string | undefined {
+    return this.#damaged
   }
 
   /** The number of published files that the newest backup lacks. */
@@ -113,7 +120,7 @@ export class BackupWatch {
     try {
       await this.use((vault) => this.note(vault))
     } catch (error) {
-      if (place === this.place) this.#readError = reasonOf(error)
+      if (place === this.place) [this.#readError, this.#damaged] = [reasonOf(error), undefined]
       throw error
     }
   }
@@ -143,6 +150,7 @@ export class BackupWatch {
     // The place may have been changed during a backup.
     if (vault.place !== this.place) return
     this.#lost = newest ? lostIn(newest.manifest) : 0
+    this.#damaged = damaged[0]
     this.#readError = damaged.length > 0 ? `The manifest ${damaged[0]} is damaged` : undefined
     this.#newestMs = newest && Date.parse(timeOf(newest.id))
   }

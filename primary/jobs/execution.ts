@@ -18,6 +18,10 @@ export interface ExecutionParts {
 }
 
 const REPORT_MS = 5_000
+const RECORD_AGAIN_MS = 500
+/** The first pause after a cause that usually passes at once. */
+const SOON_S = 2
+const NO_DATABASE = 'The database could not be reached'
 /** Lines beyond this number are counted, not kept. */
 const MAX_LINES = 5_000
 const MAX_LINE_CHARACTERS = 1_000
@@ -39,6 +43,7 @@ export class Execution implements RunningJob {
   readonly #parts: ExecutionParts
   readonly #abort = new AbortController()
   #interruption: Interruption | undefined
+  #isStopping = false
   #progress: JobProgress | undefined
   #position: JobData | undefined
   #lines: { at: string; line: string }[] = []
@@ -89,6 +94,7 @@ export class Execution implements RunningJob {
 
   /** Asks the job to end so that the next process continues it, and waits until it has. */
   async interrupt(): Promise<void> {
+    this.#isStopping = true
     this.#stop('stopped')
     await this.#running
   }
@@ -99,22 +105,39 @@ export class Execution implements RunningJob {
   }
 
   async #run(): Promise<void> {
-    const { table, runner, log } = this.#parts
     const { id, kind } = this.#job
     const done = new AbortController()
     const reporting = this.#reportRegularly(done.signal)
     const ended = await this.#outcome()
     done.abort()
     await reporting
-    try {
-      await this.#report()
-      if (ended.state === 'postponed') await table.postpone(id, runner, { at: this.#now(), ...ended })
-      else await table.end(id, runner, { at: this.#now(), ...ended })
-    } catch (error) {
-      // The claim runs out, and the job is run again.
-      log.warn({ job: id, kind, ...errorFields(error) }, 'the end of a job could not be recorded')
+    await this.#record(ended).catch(() => this.#recordLater(ended))
+    if (ended.state === 'done') this.#parts.log.info({ job: id, kind, result: ended.result }, 'a job is done')
+  }
+
+  async #record(ended: Outcome): Promise<void> {
+    const { table, runner } = this.#parts
+    await this.#report()
+    if (ended.state === 'postponed') await table.postpone(this.id, runner, { at: this.#now(), ...ended })
+    else await table.end(this.id, runner, { at: this.#now(), ...ended })
+  }
+
+  /** Waits for a database that restarts. A job that failed meanwhile has probably failed for that reason, so it runs again. */
+  async #recordLater(ended: Outcome): Promise<void> {
+    const hasFailed = ended.state === 'failed' || ended.state === 'postponed'
+    if (ended.state === 'failed') this.log(`Postponed: ${NO_DATABASE}`)
+    const outcome: Outcome = hasFailed ? { state: 'postponed', error: NO_DATABASE, firstPauseS: SOON_S } : ended
+    for (let waitedMs = RECORD_AGAIN_MS; ; waitedMs += RECORD_AGAIN_MS) {
+      if (!this.#isStopping) await delay(RECORD_AGAIN_MS, undefined, { ref: false })
+      try {
+        return await this.#record(outcome)
+      } catch (error) {
+        if (!this.#isStopping && waitedMs < Execution.CLAIM_MS) continue
+        // The claim runs out, and the job is run again.
+        const fields = { job: this.id, kind: this.#job.kind, ...errorFields(error) }
+        return this.#parts.log.warn(fields, 'the end of a job could not be recorded')
+      }
     }
-    if (ended.state === 'done') log.info({ job: id, kind, result: ended.result }, 'a job is done')
   }
 
   async #outcome(): Promise<Outcome> {
@@ -129,7 +152,7 @@ export class Execution implements RunningJob {
       if (error instanceof RegistryError && error.kind === 'unavailable') {
         this.#parts.log.warn(fields, 'a job failed for now, and will be tried again')
         this.log(`Postponed: ${error.message}`)
-        return { state: 'postponed', error: error.message, firstPauseS: error.code === WORKER_LOST ? 2 : 30 }
+        return { state: 'postponed', error: error.message, firstPauseS: error.code === WORKER_LOST ? SOON_S : 30 }
       }
       this.#parts.log.warn(fields, 'a job failed')
       const sentence =

@@ -24,7 +24,7 @@ describe('cairn run', () => {
     const body = new TextEncoder().encode('hello')
     const headers = { authorization: fleet.admin }
     await fetch(`${fleet.primary.url}/repository/files/a.txt`, { method: 'PUT', headers, body })
-    const draft = { name: 'ci', ephemeral: { uses: 4 } }
+    const draft = { name: 'ci', ephemeral: { uses: 5 } }
     key = (await fleet.api('POST', '/api/v1/edge-nodes', draft)) as typeof key
   })
   after(async () => {
@@ -47,6 +47,16 @@ describe('cairn run', () => {
       const reply = await fetch(process.env.CAIRN_URL + '/repository/files/a.txt')
       console.log(await reply.text(), process.env.npm_config_registry === process.env.CAIRN_URL + '/repository/js/')`
     assert.deepEqual(await run(read), { code: 0, out: 'hello true\n', err: '' })
+  })
+
+  it('warns of lock files into which the command has written the address of the temporary node', async () => {
+    const { code, err } = await run(`
+      import { writeFileSync } from 'node:fs'
+      writeFileSync('package-lock.json', process.env.npm_config_registry + 'a/-/a-1.0.0.tgz')
+      writeFileSync('yarn.lock', 'https://hamburg.example/repository/js/a/-/a-1.0.0.tgz')`)
+    await rm(join(home, 'package-lock.json'))
+    assert.equal(code, 0)
+    assert.match(err, /^cairn: package-lock\.json names the temporary node\. .* http:\/\/127\.0\.0\.1:\d+ .*\n$/)
   })
 
   it('says which repository it chose if there are several for a client', async () => {

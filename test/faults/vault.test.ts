@@ -190,6 +190,7 @@ describe('backups at a place', () => {
     await loseBlob(join(fleet.primary.settings.data, 'store'), digest)
     const { out, err } = await run('create', '--data', fleet.primary.settings.data)
     assert.match(out, /has lost these files.*\n {2}\S+\/lost\n {2}\S+\/mislaid\n/, err)
+    assert.match((await run('list')).out, /^A restore lacks the files that were gone .*: 2 at most\.$/m)
     await book.put(fleet.primary.url, 'mislaid', bytes)
     const made = await create()
     assert.deepEqual([made.isFull, made.added, made.lost.map(({ path }) => path)], [false, 1, ['lost']])

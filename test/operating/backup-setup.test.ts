@@ -114,7 +114,8 @@ describe('backups that are set up while the primary runs', () => {
     const { text } = await (await logIn()).get(PAGE)
     assert.ok(text.includes(`<code>${path}</code> is damaged`))
     assert.doesNotMatch(text, /Any moment/)
-    assert.ok(JSON.stringify(await fleet.api('GET', '/api/v1/doctor')).includes(`The manifest ${path} is damaged`))
+    const doctor = JSON.stringify(await fleet.api('GET', '/api/v1/doctor'))
+    assert.ok(doctor.includes(`The manifest ${path} is damaged`) && doctor.includes('Move that file out of'), doctor)
     assert.match(await metrics(), /^cairn_backup_missing\S* 1$/m)
   })
 

@@ -205,6 +205,29 @@ describe('jobs', () => {
     await jobs.close()
   })
 
+  it('a job that fails while the database restarts continues from its last position, before its claim has run out', async () => {
+    let refusals = 0
+    const query = (text: string, values: unknown[]) =>
+      refusals-- > 0 ? Promise.reject(new Error('connection refused')) : database.pool.query(text, values)
+    const jobs = new Jobs({ pool: { query } as typeof database.pool, log: SILENT, nowMs: () => nowMs })
+    const cutOff = kindOf('cut-off', async (job) => {
+      if (job.position) return job.position
+      job.progress({ done: 7, unit: 'steps' }, { at: 7 })
+      refusals = 3
+      throw new Error('the connection has ended')
+    })
+    const watching = await open([])
+    jobs.define(cutOff)
+    const { id } = await jobs.add('cut-off', {}, 'admin')
+    jobs.start()
+    await until(async () => (await watching.get(id)).error === 'The database could not be reached')
+    nowMs += 2000
+    jobs.wake()
+    await ends(watching, id, 'done')
+    assert.deepEqual((await watching.get(id)).result, { at: 7 })
+    await Promise.all([jobs.close(), watching.close()])
+  })
+
   it('refuses unknown kinds, inputs and ids', async () => {
     const jobs = await open([kindOf('known', async () => ({}))])
     await assert.rejects(jobs.add('unknown', {}, 'admin'), /There is no job unknown/)

@@ -10,7 +10,7 @@ import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api, queryOf } from '../../rest.js'
 import { ago, moment, numbers, row, table } from '../../table.js'
-import { bytes } from '../../units.js'
+import { bytes, grouped } from '../../units.js'
 import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { recoveryKeySection, settingsSection, setupHandlers } from './backup-setup.js'
 import { rhythmOf } from './job-words.js'
@@ -66,12 +66,13 @@ export const backupPages: readonly AdminPage[] = [
           ),
         )
       const schedule = (await rest.get(api`/job-schedules`, scheduleList)).items.find(({ kind }) => kind === 'backup')
+      const leftOut = items[0]?.left_out ?? 0
       const first = damaged.length === 0 && items.find(({ begun_at }) => begun_at !== null)?.begun_at
       return {
         title: 'Backups',
         content: html`${is_late && html`<p class="problem" role="alert">${newest_at === null ? 'The first backup is overdue' : 'The newest backup is too old'}. The last run of the job says why.</p>`}${missingKey}
 ${damaged.map((file) => html`<p class="problem" role="alert">The manifest <code>${file}</code> is damaged, so its backup cannot be restored. Move that file elsewhere, and make a new backup.</p>`)}
-${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}</p>`}
+${newest_at !== null && html`<p>The newest backup was made ${ago(newest_at, nowMs)}.${typeof first === 'string' && html` Any moment from ${moment(first)} to ${moment(newest_at)} can be restored.`}${leftOut > 0 && html` A restore lacks the files that were gone before a backup could copy them: ${grouped(leftOut)} at most.`}</p>`}
 ${schedule && html`<p>Schedule: ${schedule.is_paused ? 'paused' : html`${rhythmOf(schedule)}. The next run is due at ${moment(schedule.next_at)}`}.</p>`}
 <div class="actions">${administers && !missingKey && [forms.form('create', { button: 'Back up now', isMain: true }), forms.form('create', { button: 'Back up everything anew', of: 'full', hidden: { full: 'yes' } })]}<a class="way" href="${adminPath`/jobs/schedules/backup`}">Schedule and runs</a></div>
 ${table(['Made', 'Kind', numbers('Size'), ''], rows, 'There is no backup yet.')}

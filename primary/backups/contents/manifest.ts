@@ -116,6 +116,7 @@ export function backupJson({ id, manifest }: { id: string; manifest: VaultManife
     number,
     blobs: blobs.count,
     bytes: blobs.bytes,
+    left_out: blobs.leftOut ?? 0,
     version: cairn,
   }
 }

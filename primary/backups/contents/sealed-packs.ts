@@ -5,7 +5,7 @@
  *
  * Like every file of a backup, a pack is written whole and never changed. A blob may be in several packs.
  */
-import { randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import type { Digest } from '../../../protocol/contract/records/files.js'
 import { collect } from '../../../protocol/runtime/chunks.js'
@@ -72,10 +72,13 @@ export class SealedPackWriter {
     const records = this.#records.splice(0)
     this.#bytes = 0
     if (records.length === 0) return
-    const path = `${packsPath(this.#key)}/${randomBytes(16).toString('hex')}`
-    await this.#files.write(path, packOf(records, crc32(path)))
-    failpoint('backup-pack-written')
+    await writePack(this.#files, `${packsPath(this.#key)}/${randomBytes(16).toString('hex')}`, records)
   }
+}
+
+async function writePack(files: VaultFiles, path: string, records: readonly NewRecord[]): Promise<void> {
+  await files.write(path, packOf(records, crc32(path)))
+  failpoint('backup-pack-written')
 }
 
 async function* packOf(records: readonly NewRecord[], salt: number): AsyncGenerator<Uint8Array, void, undefined> {
@@ -128,10 +131,14 @@ export async function prunePack(
   if (needed.length > 0) {
     const bytes = await partOf(files, pack.path, 0, pack.size)
     if (bytes.length < pack.size) return 0
-    const writer = new SealedPackWriter(files, keyOfPack(pack.path))
-    for (const { digest, position, length } of needed)
-      await writer.add(digest, bytes.subarray(position, position + length))
-    await writer.flush()
+    // A run that repeats an interrupted one chooses the same name, and so leaves no second copy.
+    const name = hash('sha256', [pack.path, ...needed.map(({ digest }) => digest)].join()).slice(0, 32)
+    const kept = needed.map(({ digest, position, length }) => ({
+      digest,
+      bytes: bytes.subarray(position, position + length),
+      writtenAtMs: 0,
+    }))
+    await writePack(files, `${packsPath(keyOfPack(pack.path))}/${name}`, kept)
     await files.settle()
     failpoint('backup-pack-replaced')
   }

@@ -12,6 +12,9 @@ export const backupShape = z
     number: z.number().meta({ description: 'Position in the log' }),
     blobs: z.number(),
     bytes: z.number(),
+    left_out: z
+      .number()
+      .meta({ description: 'Recorded blobs that it lacks, because the primary did not have them any more' }),
     version: z.string(),
   })
   .meta({ id: 'Backup' })

@@ -99,6 +99,19 @@ it('a backup with a file for each blob is continued with packs, and pruning remo
   assert.deepEqual([await filesIn('packs'), await damaged()], [[], []])
 })
 
+it('pruning leaves no second copy of a pack that an interrupted run had already replaced', async (t) => {
+  const { vault, blobs, backUp, damaged, filesIn } = await storeOf(t, [10, 20])
+  await backUp(blobs)
+  await backUp(blobs.slice(1))
+  const [path = ''] = await filesIn('packs')
+  const old = await readFile(path)
+  await pruneVault(vault, NEWEST)
+  const replaced = await filesIn('packs')
+  await writeFile(path, old)
+  await pruneVault(vault, NEWEST)
+  assert.deepEqual([await filesIn('packs'), await damaged()], [replaced, []])
+})
+
 it('the totals of a pruning job include what it removed before it was interrupted', async (t) => {
   const { vault, blobs, backUp } = await storeOf(t, [10, 20, 30, 40])
   await backUp(blobs, false)
