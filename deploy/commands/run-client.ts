@@ -17,7 +17,6 @@ import { recordStep } from '../builds/run-record.js'
 import { environmentOf, hasEnvironment } from '../client-variables.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor, loginToken } from '../credentials.js'
-import { withTemporaryFolder } from '../ephemeral.js'
 import { loadClientFormats } from '../format-modules/setting.js'
 import { lockFilesNaming } from '../lock/naming.js'
 import type { Home, Variables } from '../platform/home.js'
@@ -61,7 +60,8 @@ export function runCommand(terminal: Terminal, exit: (code: number) => void): Co
     .option('--no-record', 'do not record what the command downloads and publishes')
     .passThroughOptions()
     .action(async (command: string[], flags: RunFlags) => {
-      exit(await withTemporaryFolder((folder) => runBeside(command, flags, folder, terminal)))
+      const { withNodeFolder } = await import('../node-folder.js')
+      exit(await withNodeFolder((folder) => runBeside(command, flags, folder, terminal)))
     })
 }
 

@@ -6,7 +6,6 @@ import { limitHeapGrowth } from '../allocator.js'
 import { claim, type PartName } from '../claim.js'
 import { nodeSettings, primarySettings } from '../config/parts.js'
 import type { SettingValues } from '../config/table.js'
-import { withTemporaryFolder } from '../ephemeral.js'
 import { EXIT } from '../exit-code.js'
 import { loadFormats } from '../format-modules/setting.js'
 import { portsOf, requireFreePorts } from '../ports.js'
@@ -85,7 +84,8 @@ export function addRunNode(command: Command, terminal: Terminal): Command {
   return addSettings(command, 'node').action(async (flags: { ephemeral?: boolean }) => {
     const run = (data?: string) =>
       runNode(typedSettings({ ...flags, ...(data === undefined ? {} : { data }) }), terminal)
-    await (flags.ephemeral ? withTemporaryFolder(run) : run())
+    const { withNodeFolder } = await import('../node-folder.js')
+    await (flags.ephemeral ? withNodeFolder(run) : run())
   })
 }
 

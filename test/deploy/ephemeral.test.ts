@@ -85,6 +85,22 @@ describe('cairn run', () => {
     assert.deepEqual(await readdir(join(home, 'tmp')), [])
   })
 
+  it('removes the folder of a run that was killed, and leaves that of a run that goes on', async () => {
+    const draft = { name: 'killed', ephemeral: {} }
+    const { join_token: joinKey } = (await fleet.api('POST', '/api/v1/edge-nodes', draft)) as typeof key
+    await runWith(joinKey, "process.kill(process.ppid, 'SIGKILL')")
+    const [abandoned, ...others] = await readdir(join(home, 'tmp'))
+    assert.deepEqual([typeof abandoned, others], ['string', []])
+    const beside = `
+      import { execFileSync } from 'node:child_process'
+      import { readdirSync } from 'node:fs'
+      execFileSync(process.execPath, [${JSON.stringify(PROGRAM)}, 'run', '--', process.execPath, '-e', ''])
+      console.log(readdirSync(process.env.TMPDIR).join(' '))`
+    const { out, err } = await runWith(joinKey, beside)
+    assert.match(out, /^cairn-node-\w+\n$/, err)
+    assert.notEqual(out.trim(), abandoned)
+  })
+
   it('reports an unknown repository without running the command', async () => {
     const { code, out, err } = await run('console.log("ran")', '--repository', 'nowhere')
     assert.deepEqual([code === 0, out, err], [false, '', 'cairn: There is no repository nowhere that you may see\n'])
