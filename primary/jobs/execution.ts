@@ -111,7 +111,7 @@ export class Execution implements RunningJob {
     const ended = await this.#outcome()
     done.abort()
     await reporting
-    await this.#record(ended).catch(() => this.#recordLater(ended))
+    await this.#record(ended).catch((error) => this.#recordLater(ended, error))
     if (ended.state === 'done') this.#parts.log.info({ job: id, kind, result: ended.result }, 'a job is done')
   }
 
@@ -123,21 +123,27 @@ export class Execution implements RunningJob {
   }
 
   /** Waits for a database that restarts. A job that failed meanwhile has probably failed for that reason, so it runs again. */
-  async #recordLater(ended: Outcome): Promise<void> {
+  async #recordLater(ended: Outcome, first: unknown): Promise<void> {
     const hasFailed = ended.state === 'failed' || ended.state === 'postponed'
     if (ended.state === 'failed') this.log(`Postponed: ${NO_DATABASE}`)
     const outcome: Outcome = hasFailed ? { state: 'postponed', error: NO_DATABASE, firstPauseS: SOON_S } : ended
-    for (let waitedMs = RECORD_AGAIN_MS; ; waitedMs += RECORD_AGAIN_MS) {
-      if (!this.#isStopping) await delay(RECORD_AGAIN_MS, undefined, { ref: false })
+    let error = first
+    while (!this.#isStopping && this.#hasClaim) {
       try {
         return await this.#record(outcome)
-      } catch (error) {
-        if (!this.#isStopping && waitedMs < Execution.CLAIM_MS) continue
-        // The claim runs out, and the job is run again.
-        const fields = { job: this.id, kind: this.#job.kind, ...errorFields(error) }
-        return this.#parts.log.warn(fields, 'the end of a job could not be recorded')
+      } catch (again) {
+        error = again
       }
+      await delay(RECORD_AGAIN_MS)
     }
+    // The claim runs out, and the job is run again.
+    const fields = { job: this.id, kind: this.#job.kind, ...errorFields(error) }
+    this.#parts.log.warn(fields, 'the end of a job could not be recorded')
+  }
+
+  /** Whether the claim lasts long enough for another write. */
+  get #hasClaim(): boolean {
+    return this.#parts.nowMs() - this.#claimedMs <= Execution.CLAIM_MS - 2 * REPORT_MS
   }
 
   async #outcome(): Promise<Outcome> {
@@ -169,7 +175,7 @@ export class Execution implements RunningJob {
         await this.#report()
       } catch (error) {
         this.#parts.log.warn({ job: this.id, ...errorFields(error) }, 'the progress of a job could not be recorded')
-        if (this.#parts.nowMs() - this.#claimedMs > Execution.CLAIM_MS - 2 * REPORT_MS) this.#stop('lost')
+        if (!this.#hasClaim) this.#stop('lost')
       }
     }
   }

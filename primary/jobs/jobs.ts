@@ -236,8 +236,7 @@ export class Jobs {
       const execution = new Execution(job, kind, { table: this.#table, runner: this.#runner, log, nowMs: clock })
       this.#running.set(job.id, execution)
       void execution.run().then(() => {
-        // If its claim has run out, this process may have taken the job again.
-        if (this.#running.get(job.id) === execution) this.#running.delete(job.id)
+        this.#running.delete(job.id)
         this.wake()
       })
     }
