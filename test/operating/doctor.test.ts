@@ -1,7 +1,7 @@
 /** `cairn doctor` at running primaries and nodes. Each fault is really caused. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test'
 import { doctorShape } from '../../protocol/rest/shapes/doctor.js'
 import { consoleSession } from '../support/console-session.js'
 import { ADMIN_PASSWORD, primaryAt, type TestFleet, testFleet, until } from '../support/fleet.js'
+import { addOldBackup } from '../support/old-backup.js'
 import { freePort } from '../support/ports.js'
 import { type TestDatabase, testDatabase } from '../support/postgres.js'
 import { S3Service, s3Missing } from '../support/s3-service.js'
@@ -233,8 +234,7 @@ it(
     })
     try {
       await fleet.api('PATCH', '/api/v1/job-schedules/backup', { is_paused: true })
-      await mkdir(join(place, 'backups'), { recursive: true })
-      await writeFile(join(place, 'backups', '20200101T000000Z-1.json'), '')
+      await addOldBackup(place)
       const run = await doctorAt(fleet)
       finds(run, 'proxies', 'failure', /^The proxy 127.0.0.1:\d+ for upstreams cannot be reached \(ECONNREFUSED\)/)
       finds(run, 'ports', 'warning', /does not find itself \(ECONNREFUSED\)/)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -12,6 +12,7 @@ import { parse } from 'yaml'
 import { packageRoot } from '../../deploy/root.js'
 import { missing, program } from '../clients/client.js'
 import { type TestFleet, testFleet, until, untilDespiteErrors } from '../support/fleet.js'
+import { addOldBackup } from '../support/old-backup.js'
 import { freePort } from '../support/ports.js'
 import { bytes, type ScriptedUpstream, scriptedUpstream } from '../support/upstream.js'
 
@@ -55,8 +56,7 @@ describe('a fleet that Prometheus scrapes', missing(program('prometheus')), () =
     upstream = await scriptedUpstream(bytes(Buffer.alloc(1234)))
     const backups = { place: join(dir, 'backups'), keep: { days: 1, weeks: 0, months: 0 }, alarmHours: 36 }
     // Only a backup that exists has an age.
-    await mkdir(join(backups.place, 'backups'), { recursive: true })
-    await writeFile(join(backups.place, 'backups', '20200101T000000Z-1.json'), '')
+    await addOldBackup(backups.place)
     fleet = await testFleet({ nodes: 1, primary: { upstreamAllow: ['127.0.0.1'], backups } })
     const common = { format: 'generic', is_public: true }
     await fleet.api('POST', '/api/v1/repositories', { ...common, key: 'files', repo_type: 'local' })
