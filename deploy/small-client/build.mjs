@@ -17,7 +17,8 @@ const SERVERS = /^(?:primary\/|node\/|admin\/|deploy\/(?:up[./]|worker))/
 /** These read files for `cairn apply` and `cairn audit verify`, and start nothing. */
 const SHARED = /^primary\/(?:integrations\/configuration\/(?:document|files)|people\/accounts\/audit-chain)\.js$/
 /** Commands import these at once, but only to run a server. Each of their functions throws. */
-const STUBBED = /[\\/](?:deploy[\\/](?:claim|ports|signals|config[\\/]parts|doctor[\\/]local)|observe[\\/]log)\.ts$/
+const STUBBED =
+  /[\\/](?:deploy[\\/](?:claim|node-folder|ports|signals|config[\\/]parts|doctor[\\/]local)|observe[\\/]log)\.ts$/
 
 /** `options`: those of the full program's bundle, with its `entryPoints`. Writes the archive and the list of its sources into `outdir`. */
 export async function buildSmallClient({ outdir, entryPoints, ...options }) {
