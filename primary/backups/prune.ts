@@ -31,7 +31,7 @@ export interface KeptBackups {
 
 export interface PruneOptions {
   signal?: AbortSignal
-  /** Is told what has been removed so far. */
+  /** The report says what has been removed so far. */
   onProgress?: (report: PruneReport) => void
 }
 
