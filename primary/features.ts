@@ -5,6 +5,7 @@ import { backupsFeature } from './backups/feature.js'
 import { rescueFeature } from './backups/rescue/feature.js'
 import type { DeclaredState } from './database/declared-state.js'
 import { logFeature } from './database/log/feature.js'
+import { buildCachesFeature } from './delivery/build-caches/feature.js'
 import { buildsFeature } from './delivery/builds/feature.js'
 import { releasesFeature } from './delivery/releases/feature.js'
 import type { ProcessParts } from './feature.js'
@@ -84,6 +85,7 @@ export const FEATURES = new PrimaryFeatures<GivenParts>()
   .add(messagesFeature)
   .add(pluginsFeature)
   .add(fleetFeature)
+  .add(buildCachesFeature)
   .add(whoUsesFeature)
   .add(assessmentFeature)
   .add(sbomFeature)

@@ -1,6 +1,7 @@
 /** Everything that happens is a change in the log. The other files of this folder describe the state that changes leave behind. */
 
 import type { AdvisoryRecords, FindingsStep } from './advisories.js'
+import type { BuildCacheRecord } from './build-cache.js'
 import type { PackageFile, RecordedFile, StoredBlob } from './files.js'
 import type { ClockCorrectionRecord, LeaseRecord, NodeRecord } from './fleet.js'
 import type { Manifest, ReviewNote } from './packages.js'
@@ -29,6 +30,7 @@ export interface FleetRecords extends AdvisoryRecords, ReleaseRecords {
   rule: RuleRecord
   trustRoot: TrustRootRecord
   clock: ClockCorrectionRecord
+  buildCache: BuildCacheRecord
 }
 export type FleetRecordKind = keyof FleetRecords
 
