@@ -11,6 +11,7 @@ import { auditCommand } from './commands/audit.js'
 import { backupCommand } from './commands/backup.js'
 import { benchCommand } from './commands/bench.js'
 import { buildCommand } from './commands/build.js'
+import { cacheCommand } from './commands/cache.js'
 import { completionCommand } from './commands/completion.js'
 import { configCommand } from './commands/config.js'
 import { connectCommand } from './commands/connect.js'
@@ -85,6 +86,7 @@ export function program(terminal: Terminal, ended: (code: number) => void = () =
     Files: [putCommand(terminal), getCommand(terminal), listCommand(terminal), removeCommand(terminal)],
     Repositories: [
       upstreamCommand(terminal),
+      cacheCommand(terminal),
       usageCommand(terminal),
       retentionCommand(terminal),
       explainCommand(terminal),

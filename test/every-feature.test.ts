@@ -29,6 +29,7 @@ const QUICK_TESTS: Record<string, string> = {
   backups: HERE,
   'backups/rescue': 'primary/rescue',
   'database/log': 'node/baselines',
+  'delivery/build-caches': 'primary/delivery/build-caches',
   'delivery/builds': HERE,
   'delivery/releases': HERE,
   fleet: 'whole-path',

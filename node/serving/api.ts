@@ -11,6 +11,7 @@ import type { KnownAdvisories } from '../../protocol/registry/advisories/known.j
 import type { Catalogue } from '../../protocol/registry/catalogue/catalogue.js'
 import type { Registry } from '../../protocol/registry/serving/registry.js'
 import { type AddressParts, addressesEndpoint } from '../../protocol/rest/api/addresses.js'
+import { cacheReadEndpoints } from '../../protocol/rest/api/caches.js'
 import { type ClientPackages, clientPackageEndpoints } from '../../protocol/rest/api/client-package.js'
 import { type Doctor, doctorEndpoint, type WarningsParts, warningsEndpoint } from '../../protocol/rest/api/doctor.js'
 import { withOwnApiPath } from '../../protocol/rest/api/foreign-paths.js'
@@ -72,6 +73,7 @@ export function restApi(parts: RestParts): { handler: AppHandler; api: Api } {
   const doctor = doctorEndpoint(parts)
   const reads = [
     ...readEndpoints(known),
+    ...cacheReadEndpoints(known),
     ...proofEndpoints({ ...known, prover }),
     addressesEndpoint({ ...known, addressBook: parts.addressBook }),
     ...clientPackageEndpoints(parts),

@@ -57,7 +57,8 @@ export function checkApplicable(parts: ImportParts, plan: ImportPlan, secrets: U
       const stranger = members.find((member) => member === key || kindOf(member)?.format !== format)
       if (stranger !== undefined)
         throw new RegistryError('invalid', `Its member ${stranger} is no other ${format} repository`)
-      checkDraft({ ...draftOf(planned), members }, { ...offeredBy(parts), metadata: { repository: () => undefined } })
+      const onlyCaches = { repository: () => undefined, access: parts.metadata.access.bind(parts.metadata) }
+      checkDraft({ ...draftOf(planned), members }, { ...offeredBy(parts), metadata: onlyCaches })
       checkPublishMember({ key, type, members, publishTo: planned.publish_to }, asPlanned)
       checkNames(parts, draftOf(planned))
       changedSettings(parts.formats.find(({ name }) => name === format)?.settings ?? {}, {}, planned.settings ?? {})

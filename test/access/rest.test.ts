@@ -102,6 +102,9 @@ const ASKS: Record<string, Asks> = {
   'quarantine.queue': 'authenticated',
   'access.what': 'authenticated',
   'safeguards.get': 'authenticated',
+  'caches.update': 'authenticated',
+  'caches.purge': 'authenticated',
+  'caches.use': 'authenticated',
   'stages.list': 'authenticated',
   'stages.get': 'authenticated',
   'version_releases.get': { repository: 'see' },
@@ -158,6 +161,8 @@ const ASKS: Record<string, Asks> = {
   'names.list': 'authenticated',
   // The replies contain only what the visitor may see.
   'repositories.list': 'anyone',
+  'caches.list': 'anyone',
+  'caches.get': 'anyone',
   'builds.list': 'anyone',
   'builds.get': 'anyone',
   'builds.inputs': 'anyone',

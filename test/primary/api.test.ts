@@ -823,6 +823,8 @@ async function build({ pool }: TestDatabase) {
     handleFor: (principal, request) => registry.handleFor(principal, request),
     assess: async () => assert.fail(),
     dependencyGaps: async () => [],
+    cacheReports: { all: () => [] },
+    now: () => new Date().toISOString(),
     restoreDays: 30,
     configuring: apiParts({}).configuring,
     backups: {

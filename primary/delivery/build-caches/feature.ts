@@ -2,6 +2,7 @@
 
 import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import { feature, type ProcessParts } from '../../feature.js'
+import { cacheEndpoints } from './caches.endpoints.js'
 import { CacheReports } from './reports.js'
 
 function open({ metadata, nowMs }: ProcessParts & { metadata: Metadata }) {
@@ -10,4 +11,6 @@ function open({ metadata, nowMs }: ProcessParts & { metadata: Metadata }) {
 
 export const buildCachesFeature = feature({
   open,
+  endpoints: [cacheEndpoints],
+  configuration: () => import('./configuration.js'),
 })

@@ -102,7 +102,12 @@ const OF_REMOTE = [
 /** Throws `invalid`, or `conflict` if the key is taken. */
 export function checkDraft(
   { key, format, type, upstream, members, ...more }: RepositoryDraft,
-  { metadata, formats, types, remoteFormats }: OfferedRepositories & { metadata: Pick<Metadata, 'repository'> },
+  {
+    metadata,
+    formats,
+    types,
+    remoteFormats,
+  }: OfferedRepositories & { metadata: Pick<Metadata, 'repository' | 'access'> },
 ): void {
   checkKey(key, { metadata, formats })
   if (!formats.includes(format))
@@ -126,7 +131,7 @@ export function checkDraft(
 /** Throws `invalid`, or `conflict` if the key is taken. */
 export function checkKey(
   key: string,
-  { metadata, formats }: { metadata: Pick<Metadata, 'repository'>; formats: readonly string[] },
+  { metadata, formats }: { metadata: Pick<Metadata, 'repository' | 'access'>; formats: readonly string[] },
 ): void {
   if (!KEY.test(key))
     throw new RegistryError(
@@ -138,6 +143,13 @@ export function checkKey(
     throw new RegistryError('invalid', `The key ${key} is reserved`, { code: 'key_reserved' })
   if (metadata.repository(key))
     throw new RegistryError('conflict', `There is a repository ${key} already`, { code: 'repository_exists' })
+  refuseCacheKey(key, metadata)
+}
+
+/** Grants and scopes name build caches and repositories alike, so a name cannot stand for both. */
+export function refuseCacheKey(name: string, metadata: Pick<Metadata, 'access'>): void {
+  if (metadata.access('buildCache', name))
+    throw new RegistryError('conflict', `There is a build cache ${name} already`, { code: 'cache_exists' })
 }
 
 /** Refuses fields that repositories of this type do not have. */

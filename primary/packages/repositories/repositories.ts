@@ -28,6 +28,7 @@ import {
   type OfferedRepositories,
   type RepositoryChanges,
   type RepositoryDraft,
+  refuseCacheKey,
 } from './draft.js'
 import { deniesFor, type FormerRepository, lineageOf, type RestorableRepository } from './former.js'
 import { checkMember, checkPublishMember, MAX_MEMBERS, membersOf, withMembers } from './members.js'
@@ -175,6 +176,8 @@ export class Repositories {
       }
       const members = membersOf(record).filter(({ member }) => metadata.repository(member)?.format === format)
       if (publishTo && members.some(({ member }) => member === publishTo)) record.publishTo = publishTo
+      if (record.formerNames)
+        record.formerNames = record.formerNames.filter((one) => !metadata.access('buildCache', one))
       const whole = withFreeNames(withMembers(record, members), metadata.repositories(), this.#options.addressing)
       const denies = deniesFor(former, key, metadata.accessAll('grant'))
       const steps = denies.map((grant): Step => ({ kind: 'access', subject: 'grant', id: grant.id, record: grant }))
@@ -359,6 +362,7 @@ export class Repositories {
   }
 
   #named(record: RepositoryRecord, changes: NameChanges): RepositoryRecord {
+    for (const name of changes.formerNames ?? []) refuseCacheKey(name, this.#options.metadata)
     return withOtherNames(record, changes, this.#options.metadata.repositories(), this.#options.addressing)
   }
 

@@ -1,8 +1,10 @@
 /** Grants: who may do what in which repositories. Only system administrators can change them. */
+
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { FLEET } from '../../../protocol/contract/records/changes.js'
 import type { Action, GrantRecord } from '../../../protocol/contract/records/people.js'
+import { repositoriesAndCaches } from '../../../protocol/registry/access/cache-rights.js'
 import {
   coverageOf,
   faultOfException,
@@ -102,7 +104,7 @@ export function grantEndpoints({ metadata, ledger }: { metadata: Metadata; ledge
       method: 'GET',
       path: `${API}/repositories/{key}/grants`,
       summary: 'Lists the grants that apply to a repository, by its key or by a pattern',
-      access: { repository: 'audit' },
+      access: { repository: 'audit', mayBeCache: true },
       query: pageQuery.extend({
         path: path.optional().meta({ description: 'Only grants that can cover this path, or something below it' }),
       }),
@@ -270,7 +272,7 @@ function unknownIn(
   const isKnown =
     repository === '*' ||
     metadata.repository(repository) !== undefined ||
-    metadata.repositories().some(({ key }) => matches(repository, key))
+    repositoriesAndCaches(metadata).some(({ key }) => matches(repository, key))
   const some = repository.includes('*') ? 'repository that matches' : 'repository'
   return [
     ...(subject.kind !== 'group' ||

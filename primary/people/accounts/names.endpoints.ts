@@ -1,6 +1,8 @@
 /** Names that exist, for forms and shells that complete them. */
+
 import { z } from 'zod'
 import type { Principal } from '../../../protocol/contract/records/principal.js'
+import { repositoriesAndCaches } from '../../../protocol/registry/access/cache-rights.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { accessRefused } from '../../../protocol/registry/access/refusal.js'
 import { endpoint } from '../../../protocol/rest/api/endpoint.js'
@@ -30,8 +32,7 @@ export function nameEndpoint({ metadata, gate, accounts }: NameParts) {
     group: () => accounts.groups.list().map(({ name, description }) => ({ name, title: description })),
     role: () => accounts.roles.list().map(({ name, description }) => ({ name, title: description })),
     repository: (reader) =>
-      metadata
-        .repositories()
+      repositoriesAndCaches(metadata)
         .filter((record) => gate.sees(reader, record))
         .map(({ key, description }) => ({ name: key, title: description })),
     project: (reader) =>
@@ -44,7 +45,7 @@ export function nameEndpoint({ metadata, gate, accounts }: NameParts) {
   const knowsPeople = (reader: Principal) =>
     gate.mayAudit(reader) ||
     metadata.accessAll('project').some((project) => gate.manages(reader, project)) ||
-    metadata.repositories().some((record) => gate.decide(reader, 'admin', record).allowed)
+    repositoriesAndCaches(metadata).some((record) => gate.decide(reader, 'admin', record).allowed)
   return endpoint({
     name: 'names.list',
     method: 'GET',

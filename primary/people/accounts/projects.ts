@@ -51,13 +51,15 @@ export class Projects {
     return this.#directory.turn.run(async () => this.#write(changed(this.#existing(key), changes), by))
   }
 
-  /** Also removes its service accounts and its rules. Throws `conflict` while the project has repositories. */
+  /** Also removes its service accounts and its rules. Throws `conflict` while the project has repositories or build caches. */
   remove(key: string, by: string): Promise<void> {
     return this.#directory.turn.run(async () => {
       this.#existing(key)
-      const repository = this.#directory.repositories().find(({ project }) => project === key)
-      if (repository)
-        throw new RegistryError('conflict', `${repository.key} belongs to ${key}; remove it from the project first`, {
+      const owned = [...this.#directory.repositories(), ...this.#directory.all('buildCache')].find(
+        ({ project }) => project === key,
+      )
+      if (owned)
+        throw new RegistryError('conflict', `${owned.key} belongs to ${key}; remove it from the project first`, {
           code: 'project_in_use',
         })
       const accounts = this.serviceAccounts(key).map(({ name }) => name)

@@ -17,7 +17,16 @@ export function dropUsers(directory: Directory, names: readonly string[]): Step[
     ...names.map((name): Step => ({ kind: 'access', subject: 'user', id: name, record: null })),
     ...tokens.map(({ id }) => dropToken(id)),
     ...dropRights(directory, subjects),
+    ...dropCacheAccounts(directory, names),
   ]
+}
+
+function dropCacheAccounts(directory: Directory, names: readonly string[]): Step[] {
+  return directory.all('buildCache').flatMap((cache): Step[] => {
+    const accounts = cache.accounts.filter(({ name }) => !names.includes(name))
+    if (accounts.length === cache.accounts.length) return []
+    return [{ kind: 'access', subject: 'buildCache', id: cache.key, record: { ...cache, accounts } }]
+  })
 }
 
 /** Steps that remove all grants to the subjects, and their memberships in projects. */

@@ -19,5 +19,7 @@ export type AccessRequirement =
       readonly repository: Action | 'see' | 'look' | 'publish'
       /** For uploads: the member that takes a virtual repository's publishes stands in for it, in the check and in the handler. */
       readonly isHandedOn?: true
+      /** For questions about rights: the key may also be that of a build cache. */
+      readonly mayBeCache?: true
     }
   | { readonly project: 'see' | 'manage' }

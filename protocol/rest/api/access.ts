@@ -2,10 +2,12 @@
  * Explains who may do something, and what a user may do, with all sources for and against it. It uses the same sources and rules as every
  * decision, so the explanation is always consistent with them.
  */
+
 import { z } from 'zod'
 import type { Action } from '../../contract/records/people.js'
 import type { Principal } from '../../contract/records/principal.js'
 import type { RepositoryRecord } from '../../contract/records/repositories.js'
+import { repositoriesAndCaches } from '../../registry/access/cache-rights.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { ACTIONS } from '../../registry/access/roles.js'
 import {
@@ -35,7 +37,7 @@ export function accessEndpoints(metadata: Metadata, gate: Gate) {
       method: 'GET',
       path: '/api/v1/repositories/{key}/access',
       summary: 'Lists who may do something in a repository, and why. The user anonymous stands for everybody',
-      access: { repository: 'audit' },
+      access: { repository: 'audit', mayBeCache: true },
       query: pageQuery.extend({ action: actions.default('read'), path }),
       reply: whoList,
       handle: async ({ repository, query }) =>
@@ -56,7 +58,7 @@ export function accessEndpoints(metadata: Metadata, gate: Gate) {
       reply: whatList,
       handle: async ({ params, principal, query }) => {
         const asked = asking(metadata, gate, principal, params.username)
-        const all = metadata.repositories().filter(({ key }) => (query.repository ?? key) === key)
+        const all = repositoriesAndCaches(metadata).filter(({ key }) => (query.repository ?? key) === key)
         const { items, next } = describedPage(
           asked.user?.disabled ? [] : all,
           ({ key }) => key,

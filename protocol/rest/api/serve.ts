@@ -11,6 +11,7 @@ import { parsePath } from '../../http/path.js'
 import { empty, json, type Reply } from '../../http/reply.js'
 import type { HttpRequest } from '../../http/request.js'
 import { notAllowed } from '../../http/status.js'
+import { repositoryOrCache } from '../../registry/access/cache-rights.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { scopeAdvice } from '../../registry/access/machine-advice.js'
 import {
@@ -148,7 +149,7 @@ function authorize(
   }
   const { key = '' } = params
   if ('project' in access) return { project: demandProject(gate, principal, access.project, key, metadata) }
-  const addressed = metadata.repository(key)
+  const addressed = access.mayBeCache ? repositoryOrCache(metadata, key) : metadata.repository(key)
   if (!addressed || !gate.sees(principal, addressed)) throw noRepository(key)
   const member = access.isHandedOn && publishMemberOf(addressed, (one) => metadata.repository(one))
   if (member) requireHandOver(gate, principal, 'write', addressed, member)

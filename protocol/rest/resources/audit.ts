@@ -1,5 +1,7 @@
 /** Finds the words for an entry of the audit trail whose action is an operation of a described resource. */
+
 import { backupSettingsResource } from './backup-settings.js'
+import { cacheResource } from './cache.js'
 import { groupResource } from './group.js'
 import { leaseResource } from './lease.js'
 import { mailServerResource } from './mail-server.js'
@@ -11,6 +13,7 @@ import { deliveryResource } from './webhook-delivery.js'
 
 export const RESOURCES: readonly Resource[] = [
   backupSettingsResource,
+  cacheResource,
   deliveryResource,
   groupResource,
   leaseResource,

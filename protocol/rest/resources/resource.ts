@@ -42,6 +42,8 @@ export interface Operation {
   readonly summary: string
   /** The method, and the path below /api/v1. */
   readonly route?: `${RouteMethod} /${string}`
+  /** Replaces the requirement of the resource. */
+  readonly access?: AccessRequirement
   /** The fields of the body. */
   readonly fields?: ResourceFields
   readonly query?: z.ZodObject
@@ -73,7 +75,7 @@ export function operationOf<R extends Resource>(resource: R, name: OperationName
   const own = typeof described === 'string' ? { summary: described } : described
   const operation = { reply: resource.shape, ...defaultsOf(resource, name), ...own }
   const [method, path] = operation.route.split(' ') as [RouteMethod, string]
-  return { ...operation, id, method, path, access: resource.access[method === 'GET' ? 'read' : 'change'] }
+  return { access: resource.access[method === 'GET' ? 'read' : 'change'], ...operation, id, method, path }
 }
 
 /** The fields that `update` can change. */

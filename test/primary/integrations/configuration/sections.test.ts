@@ -29,7 +29,7 @@ import { type ApplySite, applySite } from './site.js'
 /** Operations that change something and belong in no file, by the reason for that. */
 const NO_CONFIGURATION = {
   contents: `artifacts.* uploads.* builds.* releases.* transfers.create snapshots.create sbom.* lock_files.* advisory_sources.import
-    retention.restore`,
+    retention.restore caches.purge`,
   'credentials that Cairn issues, and sessions': `auth.* sessions.end tokens.* service_tokens.* provider_tokens.*
     password_links.create users.end_sessions users.remove_second_factor users.remove_passkey webhooks.rotate
     edge_nodes.create edge_nodes.revoke recovery.* *.rotate_key machines.* browser_logins.*`,
@@ -47,6 +47,7 @@ nodes: [{name: office, repositories: ["npm-*"], sync_policies: [{repository: npm
 stages:
   - {name: live, after: dev, repositories: [npm-live], approvals: 1, approvers: team, validators: [gate]}
   - {name: dev, repositories: [npm-own]}
+caches: [{key: builds, project: web, sources: ["https://github.com/acme/web.git"], accounts: [web-ci]}]
 plugins: [{name: gate, source: {file: gate.js}, is_enabled: true, settings: {key: {env: PLUGIN_GATE_KEY}, most: 3}}]
 webhooks:
   - {name: chat, url: {env: WEBHOOK_CHAT_URL}, project: web, header: {env: WEBHOOK_CHAT_HEADER}, secret: {env: SIGNING}}
@@ -69,6 +70,7 @@ grants:
   - {group: team, repository: "npm-*", actions: [write, read]}
   - {user: ann, repository: images, except: [secret, "tmp-*"], role: developer}
   - {user: ann, repository: images, path: private, effect: deny, actions: [read]}
+  - {group: team, repository: builds, role: reader}
   - {group: later, repository: images, path: public, role: reader, unknown: accept}
 repositories:
   - {key: npm-all, format: npm, repo_type: virtual, members: [npm-own, npm-far], publish_to: npm-own}

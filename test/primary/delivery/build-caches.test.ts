@@ -1,0 +1,225 @@
+/** The administration of build caches by the program `cairn`, at a primary with two nodes. */
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, it } from 'node:test'
+import type { ShownCache } from '../../../protocol/rest/resources/cache.js'
+import { cairn, type Said } from '../../deploy/scripted.js'
+import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../../support/fleet.js'
+
+const APP = 'https://github.com/acme/app'
+
+describe('the administration of build caches', () => {
+  let fleet: TestFleet
+  let adminToken: string
+  before(async () => {
+    fleet = await testFleet({ nodes: 2 })
+    adminToken = fleet.admin.replace('Bearer ', '')
+  })
+  after(() => fleet.close())
+
+  const run = (line: string, token = adminToken, url = fleet.primaryUrl): Promise<Said> =>
+    cairn(line.split(' '), { folder: fleet.dir, environment: { CAIRN_URL: url, CAIRN_TOKEN: token } })
+  async function done(line: string, token?: string, url?: string): Promise<string> {
+    const { code, out, err } = await run(line, token, url)
+    assert.equal(code, 0, `${line}: ${err}`)
+    return out
+  }
+  async function refused(line: string, reason: RegExp, token?: string): Promise<void> {
+    const { code, err } = await run(line, token)
+    assert.notEqual(code, 0, line)
+    assert.match(err, reason)
+  }
+  const shown = async (key: string, token?: string): Promise<ShownCache> =>
+    JSON.parse(await done(`cache show ${key} --json`, token))
+  const removalsOf = async (key: string) => (await shown(key)).removals?.map(({ of, name }) => `${of} ${name}`)
+  const auditTrail = async (): Promise<string> => {
+    await fleet.settled()
+    return JSON.stringify(await fleet.api('GET', '/api/v1/admin/audit?limit=1000'))
+  }
+  /** Returns a token of the new user. */
+  async function newUser(username: string): Promise<string> {
+    await fleet.api('POST', '/api/v1/users', { username, password: ADMIN_PASSWORD })
+    return Object(await fleet.api('POST', '/api/v1/auth/login', { username, password: ADMIN_PASSWORD })).access_token
+  }
+
+  it('a cache is created with its sources as CI systems spell them, changed, and removed with its grants', async () => {
+    await newUser('jenkins')
+    const sources = `--source ${APP}.git --source https://GitLab.example/acme/*/`
+    assert.match(
+      await done(`cache create gradle ${sources} --account jenkins --filler node-1`),
+      /^Created gradle\nWarning: The account jenkins cannot write to gradle until/,
+    )
+    await done('grant create gradle --user jenkins --role developer')
+    const { created_at: _, ...created } = await shown('gradle')
+    assert.deepEqual(created, {
+      key: 'gradle',
+      description: '',
+      public: false,
+      project: null,
+      sources: [APP, 'https://gitlab.example/acme/*'],
+      branches: ['main'],
+      accounts: ['jenkins'],
+      fillers: ['node-1'],
+      removals: [],
+      warnings: [],
+    })
+    assert.match(await done('access explain --repository gradle --action write'), /^jenkins$/m)
+    assert.match(await done('access explain --user jenkins'), /^gradle: read, write/m)
+    assert.match(JSON.stringify(await fleet.api('GET', '/api/v1/names?kind=repository')), /"gradle"/)
+    await done('cache update gradle --branch trunk release/* --no-account')
+    assert.match(await done('cache show gradle'), /^branches +trunk, release\/\*\naccounts +-\nfillers +node-1$/m)
+    await done('cache remove gradle')
+    assert.doesNotMatch(await done('grant list'), /gradle/)
+    await refused('cache show gradle', /There is no build cache gradle/)
+  })
+
+  it('settings that would never apply or would trust anybody are refused', async () => {
+    await fleet.api('POST', '/api/v1/edge-nodes', { name: 'not-joined' })
+    await done('node add runners --ephemeral')
+    const cases: [options: string, reason: RegExp][] = [
+      ['--source *', /web address of a repository/],
+      ['--source acme/app', /web address of a repository/],
+      ['--source git@github.com:acme/app.git', /web address of a repository/],
+      ['--source https://ci:hush-hush@github.com/acme/app', /^(?!.*hush-hush).*without a password/s],
+      ['--source https://github.com/*', /anybody can create/],
+      ['--source https://github.com/*/app', /anybody can create/],
+      ['--source https://github.com/acme*', /anybody can create/],
+      ['--source https://*.example/acme/app', /anybody can create/],
+      ['--source https://github.com/acme', /not the address of a repository/],
+      [`--source ${APP}/tree/main`, /not the address of a repository/],
+      ['--source https://gitlab.example/acme/app/-/tree/main', /not the address of a repository/],
+      ['--branch refs/heads/main', /without refs\/heads/],
+      ['--branch *', /branches of pull requests/],
+      ['--branch v[0-9]', /only wildcard/],
+      ['--account nobody', /There is no account nobody/],
+      ['--account admin', /admin is an administrator/],
+      ['--filler not-joined', /No node not-joined has joined/],
+      ['--filler runners', /temporary nodes/],
+      ['--filler primary', /always fills/],
+      ['--project none', /There is no project none/],
+    ]
+    for (const [options, reason] of cases) await refused(`cache create wrong ${options}`, reason)
+    assert.doesNotMatch(await done('cache list'), /wrong/)
+    assert.doesNotMatch(await auditTrail(), /hush-hush/)
+  })
+
+  it('a cache and a repository never have the same name, even when both are created at once', async () => {
+    const repository = (key: string, more = {}) =>
+      fleet.api('POST', '/api/v1/repositories', { key, format: 'generic', ...more })
+    await done('cache create taken')
+    await repository('files', { former_names: ['old-files'] })
+    await refused('cache create taken', /There is a build cache taken already/)
+    await refused('cache create files', /There is a repository files already/)
+    await refused('cache create old-files', /old-files leads to files/)
+    await assert.rejects(repository('taken'), /build cache taken already/)
+    await assert.rejects(repository('other', { former_names: ['taken'] }), /build cache taken already/)
+    await refused('repo snapshot files taken', /build cache taken already/)
+    for (const key of ['a', 'b', 'c', 'd']) {
+      const both = await Promise.allSettled([fleet.api('POST', '/api/v1/caches', { key }), repository(key)])
+      assert.deepEqual(both.map(({ status }) => status).sort(), ['fulfilled', 'rejected'])
+    }
+  })
+
+  it('simultaneous changes and purges of a cache are all kept', async () => {
+    await done('cache create busy')
+    const jobs = Array.from({ length: 8 }, (_, run) => `${APP}/actions/runs/${run}`)
+    await Promise.all([
+      fleet.api('PATCH', '/api/v1/caches/busy', { description: 'kept' }),
+      ...jobs.map((job) => fleet.api('POST', '/api/v1/caches/busy/purge', { job })),
+      fleet.api('PATCH', '/api/v1/caches/busy', { sources: [APP] }),
+    ])
+    const { description, sources, removals } = await shown('busy')
+    assert.deepEqual([description, sources, removals?.map(({ name }) => name).sort()], ['kept', [APP], jobs])
+  })
+
+  it('a purge names one writer, who need not exist any more, and never stores a secret', async () => {
+    await done('cache create purged')
+    const token = Object(await fleet.api('POST', '/api/v1/auth/tokens', { name: 'leaked', scopes: ['read'] }))
+    assert.ok((await done(`cache purge purged --token ${token.value}`)).includes(`of the token ${token.id} from`))
+    await refused(`cache purge purged --account ${token.value}`, /secret of a token/)
+    await refused(`cache purge purged --token ${token.value.slice(0, -1)}`, /32 hexadecimal digits/)
+    await done(`cache purge purged --job ${APP}/actions/runs/17/job/4?pr=2`)
+    assert.match(await done('cache purge purged --account gone'), /no such account now/)
+    await done(`cache purge purged --token ${'0'.repeat(32)}`)
+    await done('cache purge purged --node primary')
+    await refused('cache purge purged --node typo', /There never was a node typo/)
+    await refused('cache purge purged', /exactly one/)
+    await refused('cache purge purged --all --node primary', /exactly one/)
+    assert.deepEqual(await removalsOf('purged'), [
+      `token ${token.id}`,
+      `job ${APP}/actions/runs/17`,
+      'account gone',
+      `token ${'0'.repeat(32)}`,
+      'node primary',
+    ])
+    const trail = await auditTrail()
+    assert.ok(!trail.includes(token.value.slice(0, -1)))
+    assert.match(trail, /admin purged the entries of the account gone from the build cache purged/)
+    await done('cache purge purged --all')
+    assert.deepEqual(await removalsOf('purged'), [])
+  })
+
+  it('a node that is taken out of the fillers is purged, and a configuration file undoes neither', async () => {
+    const file = 'caches: [{key: filled, fillers: [node-1, node-2]}]'
+    await writeFile(join(fleet.dir, 'caches.yaml'), file)
+    await done('apply caches.yaml')
+    await done('cache update filled --filler node-2')
+    assert.match(await done('apply caches.yaml'), /fillers without node-1/)
+    assert.deepEqual((await shown('filled')).fillers, ['node-2'])
+    await done('apply caches.yaml --lift')
+    assert.deepEqual(
+      [(await shown('filled')).fillers, await removalsOf('filled')],
+      [['node-1', 'node-2'], ['node node-1']],
+    )
+    assert.doesNotMatch(await done('apply --export'), /removals|warnings/)
+  })
+
+  it('an account that is removed leaves the cache, so that a later one with its name inherits nothing', async () => {
+    await newUser('teamcity')
+    await done('cache create inherited --account teamcity')
+    await done('user remove teamcity')
+    await newUser('teamcity')
+    assert.deepEqual((await shown('inherited')).accounts, [])
+  })
+
+  it("a project's roles decide who sees, inspects, changes and purges its cache", async () => {
+    const [stranger, reader, head] = [await newUser('stranger'), await newUser('reader'), await newUser('head')]
+    await done('project create web')
+    await fleet.api('PUT', '/api/v1/projects/web/members/user/reader', { role: 'reader' })
+    await fleet.api('PUT', '/api/v1/projects/web/members/user/head', { role: 'admin' })
+    await done(`cache create web-builds --project web --source ${APP} --filler node-1`)
+    assert.equal(await done('cache list --json', stranger), '[]\n')
+    for (const command of ['show', 'stats', 'update --public', 'purge --node typo'])
+      await refused(`cache ${command} web-builds`, /There is no build cache web-builds/, stranger)
+    const general = ['key', 'description', 'public', 'project', 'created_at']
+    assert.deepEqual(Object.keys(await shown('web-builds', reader)), general)
+    for (const command of ['stats', 'update --public', 'purge --all'])
+      await refused(`cache ${command} web-builds`, /No grant lets reader/, reader)
+    for (const command of ['stats', 'update --public', 'purge --all']) await done(`cache ${command} web-builds`, head)
+    for (const command of ['update web-builds --filler node-2', 'update web-builds --no-project'])
+      await refused(`cache ${command}`, /Only a system administrator/, head)
+    for (const command of ['create own', 'remove web-builds'])
+      await refused(`cache ${command}`, /Only an administrator/, head)
+    await refused('project remove web', /web-builds belongs to web/)
+  })
+
+  it('a node that was removed from the fleet can be purged', async () => {
+    await done('cache create orphaned --filler node-2')
+    await fleet.stopNode(1)
+    await done('node remove node-2')
+    await done('cache purge orphaned --node node-2')
+    assert.deepEqual([(await shown('orphaned')).fillers, await removalsOf('orphaned')], [[], ['node node-2']])
+  })
+
+  it('a node that is cut off lists the caches that the caller may use', async () => {
+    await done('cache create near')
+    await done('cache create hidden')
+    const { value } = Object(await fleet.api('POST', '/api/v1/auth/tokens', { name: 'one', scopes: ['read:near'] }))
+    await fleet.settled()
+    await fleet.stopPrimary()
+    const listed = await done('cache list', value, fleet.nodeUrls[0])
+    assert.match(listed, /^near +no/m)
+    assert.doesNotMatch(listed, /hidden/)
+  })
+})
