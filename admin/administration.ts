@@ -11,6 +11,7 @@ import { parsePath } from '../protocol/http/path.js'
 import { clientOf } from '../protocol/http/reading-client.js'
 import { empty, type Reply } from '../protocol/http/reply.js'
 import { type HttpRequest, siteUrl } from '../protocol/http/request.js'
+import { repositoryOrCache } from '../protocol/registry/access/cache-rights.js'
 import { publishMemberOf } from '../protocol/registry/kinds/nested.js'
 import { hasReviews } from '../protocol/registry/rules/review.js'
 import { endpointMatcher } from '../protocol/rest/api/match.js'
@@ -231,7 +232,7 @@ async function renderPage(
     return isOwn && source.gate.allowedPrefixes(visitor.principal, record, [action]).length > 0
   }
   const standingIn = (key: string): RepositoryStanding => {
-    const record = source.metadata.repository(key)
+    const record = repositoryOrCache(source.metadata, key)
     const mayConfigure = record !== undefined && source.gate.decide(visitor.principal, 'admin', record).allowed
     const type = record?.type ?? 'local'
     return {

@@ -23,6 +23,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/promotion': ['release'],
   'repositories/stages': ['stage'],
   'repositories/builds': ['build'],
+  'build-caches/administration': ['cache'],
   'protection/overview': ['explain', 'repo withheld'],
   'protection/rules': ['rule'],
   'protection/trying-rules': ['rule report', 'rule enforce', 'rule stopped'],

@@ -27,6 +27,7 @@ export const CONSOLE_HELP: Readonly<Record<string, string>> = {
   '/admin/audit': 'people/audit',
   '/admin/backups': 'operating/backup',
   '/admin/builds': 'repositories/builds',
+  '/admin/caches': 'build-caches/administration',
   '/admin/doctor': 'operating/doctor',
   '/admin/expiring': 'people/tokens#expiring-credentials',
   '/admin/grants': 'people/rights',

@@ -47,6 +47,7 @@ import { unreadPages } from './protection/unread.js'
 import { releaseListPages } from './releases/list.js'
 import { releasePages } from './releases/release.js'
 import { stagePages } from './releases/stages.js'
+import { cachePages } from './repositories/caches.js'
 import { connectPages } from './repositories/connect.js'
 import { filePages } from './repositories/files.js'
 import { repositoryListPages } from './repositories/list.js'
@@ -117,6 +118,7 @@ export const areas: readonly Area[] = [
       ...projectPages,
       ...stagePages,
       ...upstreamPages,
+      ...cachePages,
       ...importPages,
     ],
   },

@@ -166,7 +166,7 @@ interface ExplainFlags extends ClientFlags {
 export function accessCommand(terminal: Terminal): Command {
   return new Command('access').description('show who has access to what').addCommand(
     clientCommand('explain', 'show who may use a repository, or what a user may do, and why')
-      .option('--repository <key>', 'repository to explain')
+      .option('--repository <key>', 'repository or build cache to explain')
       .option('--path <path>', 'path in the repository; default: the whole repository')
       .addOption(new Option('--action <action>', 'action to explain').choices(ACTIONS).default('read'))
       .option('--user <name>', 'show what this user may do; default: all users who may do the action')

@@ -76,6 +76,8 @@ describe('a backup in a folder', () => {
   }
 
   it('a backup that a script makes during publishes restores a lost primary without any key', async () => {
+    await call(original, 'POST', '/api/v1/caches', { key: 'builds' })
+    await call(original, 'POST', '/api/v1/caches/builds/purge', { account: 'stolen' })
     const stop = new AbortController()
     const writers = Array.from({ length: WRITERS }, async (_, writer) => {
       for (let n = 0; !stop.signal.aborted; n++) await book.publish(original.url, `writer-${writer}`, `1.${n}.0`)
@@ -105,6 +107,7 @@ describe('a backup in a folder', () => {
     assert.equal(restored.code, 0, restored.err)
     const copy = await start('copy')
     await known.check(copy.url)
+    assert.equal(Object(await call(copy, 'GET', '/api/v1/caches/builds', undefined)).removals[0].name, 'stolen')
     assert.equal((await known.publish(copy.url, 'goes-on', '1.0.0')).outcome, 'acknowledged')
     await copy.stop()
   })

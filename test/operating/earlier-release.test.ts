@@ -112,6 +112,8 @@ describe(`the data of release ${RELEASE}`, { skip: skipWithoutRelease }, () => {
     const grant = { user: 'anonymous', role: 'reader' }
     await rest.post('/api/v1/grants', { ...grant, repository: 'allowing', except: ['secret'] })
     await rest.post('/api/v1/grants', { ...grant, repository: 'denying', effect: 'deny', except: ['open'] })
+    // The earlier release knows no build caches, and must go on following the log.
+    await rest.post('/api/v1/caches', { key: 'builds' })
     await put('granted', files.small)
     await assertServed({ granted: files.small })
     const served = (url: string) =>
@@ -122,6 +124,8 @@ describe(`the data of release ${RELEASE}`, { skip: skipWithoutRelease }, () => {
     await up(today)
     await assertServed({ granted: files.small })
     assert.deepEqual(await served(node()), await served(primary()))
+    const caches = await fetch(`${node()}/api/v1/caches`, { headers: { authorization: rest.authorization } })
+    assert.match(await caches.text(), /"key":"builds"/)
   })
 
   it('files of the earlier release are served after an upgrade, beside new files in packs', async () => {

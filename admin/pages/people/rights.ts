@@ -5,7 +5,7 @@ import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
 import { address } from '../address.js'
-import type { AdminPage, PageContext } from '../page.js'
+import { type AdminPage, adminPath, type PageContext } from '../page.js'
 import { sentences } from '../repositories/sections.js'
 import { peopleWithAccess } from './repository-access.js'
 import { originOf, permissionOf, placeOf, verbsOf } from './right-words.js'
@@ -66,8 +66,10 @@ export async function rightsOf(
       right.keys.add(key)
     }
   if (rights.size === 0) return undefined
+  const caches = new Set(may.items.flatMap((one) => (one.is_cache ? [one.repository] : [])))
+  const pageOf = (key: string): string => (caches.has(key) ? adminPath`/caches/${key}` : address.repository(key))
   const lines = [...rights.values()].map(({ source, keys }) => ({
-    text: html`${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys], source), source)}. <small class="origin">${originOf(source)}</small>`,
+    text: html`${who} ${permissionOf(source.effect, source.actions)} ${placeOf(linksTo([...keys], source, pageOf), source)}. <small class="origin">${originOf(source)}</small>`,
   }))
   const onPath = may.items.map(
     (one) => html`<p>At <code>${path}</code> of ${one.repository}: ${verbsOf(one.actions) || 'nothing'}.</p>`,
@@ -75,10 +77,8 @@ export async function rightsOf(
   return html`${sentences(lines, '')}${path !== undefined && onPath}${may.next !== null && html`<p class="note">Only the first 1,000 repositories were looked at.</p>`}`
 }
 
-function linksTo(keys: readonly string[], { holder, grant }: RightSource): Content {
+function linksTo(keys: readonly string[], { holder, grant }: RightSource, pageOf: (key: string) => string): Content {
   if (holder === 'everybody' && grant === null && keys.length > PUBLIC_NAMED) return `${keys.length} repositories`
-  const links = keys
-    .slice(0, NAMED)
-    .map((key, i) => html`${i > 0 && ', '}<a href="${address.repository(key)}">${key}</a>`)
+  const links = keys.slice(0, NAMED).map((key, i) => html`${i > 0 && ', '}<a href="${pageOf(key)}">${key}</a>`)
   return [links, keys.length > NAMED && ` and ${keys.length - NAMED} more`]
 }

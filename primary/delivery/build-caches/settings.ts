@@ -28,12 +28,12 @@ export function withSettings(before: BuildCacheRecord, changes: CacheChanges, me
     sources: [...new Set(changes.sources?.map(sourceGlob) ?? before.sources)],
     branches: [...new Set(changes.branches?.map(branchGlob) ?? before.branches)],
     accounts: accounts?.map((name) => accountNamed(name, before, metadata)) ?? before.accounts,
-    fillers: [...new Set(changes.fillers?.map((node) => fillerId(node, before, metadata)) ?? before.fillers)],
+    fillers: [...new Set(changes.fillers?.map((node) => fillerId(node, before.fillers, metadata)) ?? before.fillers)],
   }
 }
 
 /** Spells the address as CI systems do. */
-function sourceGlob(given: string): string {
+export function sourceGlob(given: string): string {
   // The first refusal does not repeat the address, which may hold a password.
   const address = /^https?:\/\/[^\s@?#\\]+$/i.test(given) ? URL.parse(given) : null
   if (!address)
@@ -73,11 +73,11 @@ function accountNamed(name: string, before: BuildCacheRecord, metadata: FleetLoo
 }
 
 /** A node may choose its own name, so a name goes on meaning the node that is listed already. */
-function fillerId(given: string, before: BuildCacheRecord, metadata: FleetLookup): string {
+export function fillerId(given: string, fillers: readonly string[], metadata: FleetLookup): string {
   const members = metadata.accessAll('node').filter(({ revoked }) => !revoked)
   const byId = members.filter(({ id }) => id === given)
   const named = byId.length > 0 ? byId : members.filter(({ name }) => name === given)
-  const listed = named.filter(({ id }) => before.fillers.includes(id))
+  const listed = named.filter(({ id }) => fillers.includes(id))
   const [node, other] = listed.length > 0 ? listed : named
   if (!node && given === PRIMARY_MACHINE) throw invalid('The primary always fills a cache. Name only nodes')
   if (!node) throw new RegistryError('invalid', `No node ${given} has joined the fleet`, { code: 'node_missing' })

@@ -6,7 +6,10 @@ import type { CacheUse, ShownCacheCounts } from '../../../protocol/rest/shapes/c
 import type { MachineCacheReport } from './reports.js'
 
 /** A machine is left out unless it has used the cache, or has a problem that may be the reason why it has not. */
-export function useOf({ key, fillers }: BuildCacheRecord, reports: readonly MachineCacheReport[]): CacheUse {
+export function useOf(
+  { key, fillers }: Pick<BuildCacheRecord, 'key' | 'fillers'>,
+  reports: readonly MachineCacheReport[],
+): CacheUse {
   const users = reports.flatMap(({ caches, ...report }) => {
     const own = caches.find((cache) => cache.key === key)
     return own || report.problem ? [{ ...report, entries: 0, bytes: 0, tools: {}, ...own }] : []

@@ -47,6 +47,8 @@ export function unknownMentions(
       { section, names: new Set(all.map(({ name }) => name)) },
     ]),
   )
+  for (const [{ declared }, all] of state)
+    if (declared.namedAs) for (const { name } of all) known.get(declared.namedAs)?.names.add(name)
   return ({ declared }, resource) =>
     (declared.mentions?.(resource) ?? []).flatMap(([within, name]) => {
       const other = known.get(within)

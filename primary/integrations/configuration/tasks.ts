@@ -90,7 +90,7 @@ class TaskRunner {
     this.#by = by
     this.#spared = spared
     this.#removals = [...tasks.filter(isRemoval), ...spared]
-    this.#removalsByName = new Map(this.#removals.map((task) => [`${task.section.declared.name} ${task.name}`, task]))
+    this.#removalsByName = new Map(this.#removals.map((task) => [`${nameSpaceOf(task.section)} ${task.name}`, task]))
   }
 
   get hasRemovals(): boolean {
@@ -145,7 +145,7 @@ class TaskRunner {
   #removalOf(section: string, name: string): ResourceTask | undefined {
     if (!name.includes('*')) return this.#removalsByName.get(`${section} ${name}`)
     return this.#removals.find(
-      (one) => isUnfinished(one) && one.section.declared.name === section && matches(name, one.name),
+      (one) => isUnfinished(one) && nameSpaceOf(one.section) === section && matches(name, one.name),
     )
   }
 }
@@ -160,9 +160,13 @@ export function namedAmong<T extends Pick<ResourceTask, 'section' | 'name'>>(
   const keys = new Set(named.flatMap(([section, name]) => (typeof name === 'string' ? `${section} ${name}` : [])))
   const patterns = [...keys].filter((key) => key.includes('*'))
   return candidates.filter(({ section, name }) => {
-    const key = `${section.declared.name} ${name}`
+    const key = `${nameSpaceOf(section)} ${name}`
     return keys.has(key) || patterns.some((pattern) => matches(pattern, key))
   })
+}
+
+function nameSpaceOf({ declared }: ResourceTask['section']): string {
+  return declared.namedAs ?? declared.name
 }
 
 function isRemoval({ entry }: ResourceTask): boolean {

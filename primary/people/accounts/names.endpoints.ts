@@ -34,7 +34,7 @@ export function nameEndpoint({ metadata, gate, accounts }: NameParts) {
     repository: (reader) =>
       repositoriesAndCaches(metadata)
         .filter((record) => gate.sees(reader, record))
-        .map(({ key, description }) => ({ name: key, title: description })),
+        .map(({ key, description }) => ({ name: key, title: metadata.repository(key) ? description : 'build cache' })),
     project: (reader) =>
       metadata
         .accessAll('project')

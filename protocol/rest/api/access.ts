@@ -108,6 +108,7 @@ function whatIn(
   const elsewhere = rules.filter(({ action, rule }) => !allowed.includes(action) && isAllowed(rule) !== false)
   return {
     repository: record.key,
+    ...(gate.context.metadata.access('buildCache', record.key) && { is_cache: true }),
     actions: allowed,
     partly: elsewhere.map(({ action }) => action),
     sources: saidOf(gate, principal, record).map(sourceJson),

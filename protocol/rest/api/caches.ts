@@ -48,28 +48,31 @@ export function cacheJson(parts: CacheReadParts, principal: Principal, cache: Bu
   const general = { key, description, public: cache.public, project, created_at: cache.createdAt }
   if (!gate.mayReadConfiguration(principal) && !gate.decide(principal, 'audit', cacheAsRepository(cache)).allowed)
     return general
+  const nameOf = (id: string): string => shownNodeName(id, metadata)
   return {
     ...general,
     sources,
     branches,
     accounts: cache.accounts.map(({ name }) => name),
-    fillers: cache.fillers.filter((id) => metadata.access('node', id)?.revoked === false).map((id) => nameOf(id)),
+    fillers: cache.fillers.filter((id) => metadata.access('node', id)?.revoked === false).map(nameOf),
     removals: cache.removals.map(({ of, name, at, by }) => ({ of, name: of === 'node' ? nameOf(name) : name, at, by })),
     warnings: settingWarnings(parts, cache),
   }
+}
 
-  /** The id stands in for a name that another member of the fleet has, too. */
-  function nameOf(id: string): string {
-    const name = metadata.access('node', id)?.name
-    const isShared = metadata.accessAll('node').some((one) => one.name === name && one.id !== id && !one.revoked)
-    return name && !isShared ? name : id
-  }
+/** The id stands in for a name that another member of the fleet has, too. */
+export function shownNodeName(id: string, metadata: CacheReadParts['metadata']): string {
+  const name = metadata.access('node', id)?.name
+  const isShared = metadata.accessAll('node').some((one) => one.name === name && one.id !== id && !one.revoked)
+  return name && !isShared ? name : id
 }
 
 export function settingWarnings({ metadata, gate }: CacheReadParts, cache: BuildCacheRecord): string[] {
-  const { key, sources, accounts } = cache
-  if (sources.length === 0 && accounts.length === 0)
-    return [`Nothing can write the protected entries of ${key}, because it names no source repository and no account.`]
+  const { key, sources, branches, accounts } = cache
+  if ((sources.length === 0 || branches.length === 0) && accounts.length === 0)
+    return [
+      `Nothing can write the protected entries of ${key}, because it names neither a source repository with a branch nor an account.`,
+    ]
   return accounts.flatMap(({ name }) => {
     const user = metadata.access('user', name)
     if (user && gate.decide({ name, user, token: undefined }, 'write', cacheAsRepository(cache)).allowed) return []

@@ -47,7 +47,7 @@ const protection = {
     empty: 'no CI job writes protected entries because of its branch',
   },
   branches: {
-    type: lines.min(1).default(['main']),
+    type: lines.default(['main']),
     option: '--branch <name...>',
     label: 'Protected branches',
     hint: 'The protected branches, such as main or release/*. A new cache has main',

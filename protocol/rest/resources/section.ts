@@ -26,6 +26,8 @@ export interface ConfigurationSection {
   noun: string
   /** The fields that name a resource. Without any, the section is one object and not a list. */
   key: readonly string[]
+  /** The section whose names these resources share. Where others mention or restrict one of that section, they may mean one of these. */
+  namedAs?: string
   /** Names resources that have only an id in REST. Several of them may have the same name. */
   describe?: (resource: FieldValues) => string
   /** A GET endpoint, or a function that returns the resources with their secrets. `id` or `created_at` tells one from its successor. */

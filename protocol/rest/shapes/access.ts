@@ -34,6 +34,7 @@ export const whoShape = z
 export const whatShape = z
   .object({
     repository: z.string(),
+    is_cache: z.literal(true).optional().meta({ description: 'The key is that of a build cache' }),
     actions: z
       .array(actions)
       .meta({ description: 'The actions that are allowed on the given path, or on all paths if none was given' }),

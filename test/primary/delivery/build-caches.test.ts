@@ -1,10 +1,13 @@
 /** The administration of build caches by the program `cairn`, at a primary with two nodes. */
+
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { packageRoot } from '../../../deploy/root.js'
 import type { ShownCache } from '../../../protocol/rest/resources/cache.js'
 import { cairn, type Said } from '../../deploy/scripted.js'
+import { consoleSession, type Fields } from '../../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../../support/fleet.js'
 
 const APP = 'https://github.com/acme/app'
@@ -36,6 +39,10 @@ describe('the administration of build caches', () => {
   const auditTrail = async (): Promise<string> => {
     await fleet.settled()
     return JSON.stringify(await fleet.api('GET', '/api/v1/admin/audit?limit=1000'))
+  }
+  async function nodeId(wanted: string): Promise<string> {
+    const nodes: { id: string; name: string }[] = JSON.parse(await done('node list --json'))
+    return nodes.find(({ name }) => name === wanted)?.id ?? assert.fail(wanted)
   }
   /** Returns a token of the new user. */
   async function newUser(username: string): Promise<string> {
@@ -76,7 +83,7 @@ describe('the administration of build caches', () => {
 
   it('settings that would never apply or would trust anybody are refused', async () => {
     await fleet.api('POST', '/api/v1/edge-nodes', { name: 'not-joined' })
-    await done('node add runners --ephemeral')
+    await done('node create runners --ephemeral')
     const cases: [options: string, reason: RegExp][] = [
       ['--source *', /web address of a repository/],
       ['--source acme/app', /web address of a repository/],
@@ -161,9 +168,10 @@ describe('the administration of build caches', () => {
   })
 
   it('a node that is taken out of the fillers is purged, and a configuration file undoes neither', async () => {
-    const file = 'caches: [{key: filled, fillers: [node-1, node-2]}]'
+    const file = `caches: [{key: filled, fillers: [node-1, ${await nodeId('node-2')}]}]`
     await writeFile(join(fleet.dir, 'caches.yaml'), file)
     await done('apply caches.yaml')
+    assert.match(await done('apply caches.yaml'), /^No changes/)
     await done('cache update filled --filler node-2')
     assert.match(await done('apply caches.yaml'), /fillers without node-1/)
     assert.deepEqual((await shown('filled')).fillers, ['node-2'])
@@ -173,6 +181,30 @@ describe('the administration of build caches', () => {
       [['node-1', 'node-2'], ['node node-1']],
     )
     assert.doesNotMatch(await done('apply --export'), /removals|warnings/)
+  })
+
+  it('a file names a cache in grants and limits, and pruning keeps a deny while its cache stays', async () => {
+    await done('cache create by-hand')
+    const apply = async (text: string): Promise<Said> => {
+      await writeFile(join(fleet.dir, 'rights.yaml'), `owner: rights\n${text}`)
+      return run('apply rights.yaml --prune')
+    }
+    const deny = 'grants: [{user: anonymous, repository: by-hand, effect: deny, actions: [read]}]'
+    const applied = await apply(`${deny}\nnodes: [{name: node-2, repositories: [by-hand]}]`)
+    assert.equal(applied.code, 0, applied.err)
+    assert.match((await apply(deny.replace('by-hand', 'by-hnad'))).err, /by-hand/)
+    const pruned = await apply('')
+    assert.match(pruned.out + pruned.err, /It restricts the build cache by-hand, which is kept/)
+    assert.match(await done('grant list'), /by-hand/)
+  })
+
+  it("the manual's commands work as pasted, and print what it shows", async () => {
+    const page = await readFile(join(packageRoot(), 'admin/manual/build-caches/administration.md'), 'utf8')
+    let printed = ''
+    for (const [, language, block = ''] of page.matchAll(/^```(sh|text)\n(.*?)^```/gms))
+      if (language === 'text') assert.equal(printed, block)
+      else for (const line of block.trim().split('\n')) printed = await done(line.replace('cairn ', ''))
+    assert.match(printed, /^Purged/)
   })
 
   it('an account that is removed leaves the cache, so that a later one with its name inherits nothing', async () => {
@@ -186,8 +218,8 @@ describe('the administration of build caches', () => {
   it("a project's roles decide who sees, inspects, changes and purges its cache", async () => {
     const [stranger, reader, head] = [await newUser('stranger'), await newUser('reader'), await newUser('head')]
     await done('project create web')
-    await fleet.api('PUT', '/api/v1/projects/web/members/user/reader', { role: 'reader' })
-    await fleet.api('PUT', '/api/v1/projects/web/members/user/head', { role: 'admin' })
+    await fleet.api('PUT', '/api/v1/projects/web/users/reader', { role: 'reader' })
+    await fleet.api('PUT', '/api/v1/projects/web/users/head', { role: 'admin' })
     await done(`cache create web-builds --project web --source ${APP} --filler node-1`)
     assert.equal(await done('cache list --json', stranger), '[]\n')
     for (const command of ['show', 'stats', 'update --public', 'purge --node typo'])
@@ -199,15 +231,60 @@ describe('the administration of build caches', () => {
     for (const command of ['stats', 'update --public', 'purge --all']) await done(`cache ${command} web-builds`, head)
     for (const command of ['update web-builds --filler node-2', 'update web-builds --no-project'])
       await refused(`cache ${command}`, /Only a system administrator/, head)
+    const session = await consoleSession(fleet.primaryUrl, 'head', ADMIN_PASSWORD)
+    assert.doesNotMatch((await session.get('/admin/caches/web-builds')).text, /name="fillers"/)
+    assert.equal((await session.post('/admin/caches/web-builds', { do: 'save', branches: 'trunk' })).status, 303)
+    const { branches, fillers, project } = await shown('web-builds')
+    assert.deepEqual([branches, fillers, project], [['trunk'], ['node-1'], 'web'])
+    const reading = await consoleSession(fleet.primaryUrl, 'reader', ADMIN_PASSWORD)
+    assert.match((await reading.get('/admin/rights')).text, /href="\/admin\/caches\/web-builds"/)
+    const page = await reading.get('/admin/caches/web-builds')
+    assert.deepEqual([page.status, /node-1|Purge/.test(page.text)], [200, false])
     for (const command of ['create own', 'remove web-builds'])
       await refused(`cache ${command}`, /Only an administrator/, head)
     await refused('project remove web', /web-builds belongs to web/)
   })
 
+  it('the console creates, shares, purges, empties and removes a cache', async () => {
+    const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    const submit = async (path: string, fields: Fields): Promise<void> => {
+      const { status, text } = await session.post(path, fields)
+      assert.equal(status, 303, /role="alert".*/.exec(text)?.[0])
+    }
+    const path = '/admin/caches/clicked'
+    await submit('/admin/caches', { do: 'create', key: 'clicked', branches: 'main', description: '<b>ours</b>' })
+    assert.match((await session.get('/admin/caches')).text, /clicked<.*no requests.*not told/)
+    await submit(path, { do: 'create', who: 'everybody', repository: 'clicked', level: 'reader' })
+    await submit(path, { do: 'purge', writer: 'node', name: 'node-1' })
+    const { text } = await session.get(path)
+    for (const part of [/Nothing can write the protected entries/, /Everybody<\/strong> may read/, />node-1<\/th>/])
+      assert.match(text, part)
+    assert.doesNotMatch(text, /<b>ours/)
+    await submit(path, { do: 'empty', sure: 'yes' })
+    assert.deepEqual(await removalsOf('clicked'), [])
+    await submit(path, { do: 'remove', sure: 'yes' })
+    assert.equal((await session.get(path)).status, 404)
+  })
+
+  it('a node that takes the name of a filler does not become one, and a name with a space survives the form', async () => {
+    const [first, second] = [await nodeId('node-1'), await nodeId('node-2')]
+    const rename = (id: string, name: string) => fleet.api('PATCH', `/api/v1/edge-nodes/${id}`, { name })
+    await done('cache create renamed --filler node-1')
+    await rename(second, 'node-1')
+    await done('cache update renamed --filler node-1')
+    assert.deepEqual((await shown('renamed')).fillers, [first])
+    await refused('cache create ambiguous --filler node-1', /Several nodes are named node-1/)
+    await rename(second, 'New York')
+    const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+    await session.post('/admin/caches/renamed', { do: 'save', branches: 'main', fillers: 'node-1, New York' })
+    assert.deepEqual([(await shown('renamed')).fillers, await removalsOf('renamed')], [['node-1', 'New York'], []])
+    await rename(second, 'node-2')
+  })
+
   it('a node that was removed from the fleet can be purged', async () => {
     await done('cache create orphaned --filler node-2')
     await fleet.stopNode(1)
-    await done('node remove node-2')
+    await done(`node remove ${await nodeId('node-2')}`)
     await done('cache purge orphaned --node node-2')
     assert.deepEqual([(await shown('orphaned')).fillers, await removalsOf('orphaned')], [[], ['node node-2']])
   })
