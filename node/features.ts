@@ -6,6 +6,7 @@
 import { accessFeature } from './access/feature.js'
 import { advisoriesFeature, advisoryUpdatesFeature } from './advisories/feature.js'
 import { aheadFeature } from './ahead/feature.js'
+import { buildCacheFeature } from './build-cache/feature.js'
 import { blobsFeature, cacheFeature } from './cache/feature.js'
 import { clientPackageFeature } from './client-package/feature.js'
 import type { NodeProcessParts } from './feature.js'
@@ -47,6 +48,7 @@ export const NODE_FEATURES = new NodeFeatures<NodeProcessParts>()
   .add(originFeature)
   .add(aheadFeature)
   .add(repositoriesFeature)
+  .add(buildCacheFeature)
   .add(lockReportsFeature)
   .add(meshPortsFeature)
   .add(syncFeature)

@@ -54,6 +54,7 @@ export interface ListenParts extends Omit<AppOptions, 'handlers'> {
   /** Below `/api/v1/`. */
   api: (request: HttpRequest, principal: Principal) => Promise<Reply> | undefined
   site: ConsoleSite
+  buildCaches: AppHandler
   scim: AppHandler
   foreign: AppHandler
   signedIn: (request: HttpRequest) => Principal | Promise<Principal>
@@ -86,7 +87,7 @@ export async function listen(
     ...answering,
     health,
     isAuditor: (request) => hasAuditorToken(request, answering),
-    handlers: [webInterfaces(answering), scim, answering.foreign],
+    handlers: [answering.buildCaches, webInterfaces(answering), scim, answering.foreign],
     unknown: pagesOf(answering),
   })
   const userOf = (authorization: string) => gate.known(authorization)?.name

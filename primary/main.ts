@@ -78,6 +78,7 @@ async function compose(
     settings,
     {
       ...interfaces,
+      buildCaches: (request) => parts.cacheAnswers.handle(request),
       scim: parts.scim,
       signedIn: parts.signedIn,
       state: parts.metadata,

@@ -41,6 +41,7 @@ const NODE_FLOORS = [
   'heartbeat',
   'serving',
   'client-package',
+  'build-cache',
   'repositories',
   'sync',
   'ahead',

@@ -230,6 +230,9 @@ export const SETTINGS = {
     help: 'Hosts (with all hosts below them) and address ranges that the node reaches without the proxy',
   }),
   cacheBytes: setting(kinds.bytes, ['up', 'node'], '10GiB', { help: 'Disk space for cached blobs' }),
+  buildCacheBytes: setting(kinds.bytes, ['up', 'primary', 'node'], '10GiB', {
+    help: 'Disk space for the entries of all build caches; 0 keeps none',
+  }),
   meshHost: optional(kinds.ipAddress, ['up', 'node'], 'as host', { help: 'Address that the mesh listens on' }),
   meshPort: setting(kinds.port, ['node'], '0', { help: 'Port that the mesh listens on' }),
   meshAnnounce: optional(kinds.meshAddresses, ['node'], 'its own addresses, and the hosts of its public URLs', {

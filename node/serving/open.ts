@@ -11,6 +11,7 @@ import type { Metrics } from '../../protocol/process/observe/metrics.js'
 import type { Tracing } from '../../protocol/process/observe/tracing.js'
 import type { TrafficTally } from '../../protocol/process/observe/traffic.js'
 import type { NodeSettings } from '../../protocol/process/settings.js'
+import type { CacheAnswers } from '../../protocol/registry/build-cache/answers.js'
 import type { Lifetime } from '../../protocol/runtime/lifetime.js'
 import type { Pending } from '../lease/pending.js'
 import type { Publishing } from '../lease/publishing.js'
@@ -33,6 +34,7 @@ export interface ClientPortParts
     Pick<RestParts, 'replica' | 'gate' | 'registry' | 'catalogue' | 'holds' | 'prover' | 'advisories' | 'forwarding'> {
   link: PrimaryLink
   clientPackages: RestParts['clientPackages']
+  cacheAnswers: CacheAnswers
   pending: Pending
   publishes: Publishing
   removal: NodeRemoval
@@ -83,7 +85,14 @@ export async function openClientPort(settings: NodeSettings, parts: ClientPortPa
   })
   const pages = nodePages({ name: self.name, state, gate, api: rest.api, replica, outdated: guard })
   const answer = createApp({
-    handlers: [rescue, () => removal.refuse(), rest.handler, (request) => pages(request)],
+    // A removed node gives build tools misses, because some of them would fail on its refusal.
+    handlers: [
+      rescue,
+      (request) => parts.cacheAnswers.handle(request),
+      () => removal.refuse(),
+      rest.handler,
+      (request) => pages(request),
+    ],
     unknown: (request) => pages(request, true),
     registry,
     metrics,

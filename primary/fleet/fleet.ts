@@ -29,6 +29,7 @@
  *     PUT  holdings/{id}?site, digests                     -> 204; 404: no survey waits for it
  *     GET  locks/{id}                                      -> the question of a survey: wire/lock-survey.ts
  *     PUT  locks/{id}, a report                            -> {}
+ *     POST, PUT caches/…                                      delivery/build-caches/exchange.ts
  *     POST authenticate  {authorization}                   -> {user}
  *
  * `listing`, `blobs`, `leaves` and `bundle` take `guess`, which says that no client has asked yet (kinds/guessing.ts). A guess that fails gets 409.
@@ -126,6 +127,8 @@ export interface FleetOptions extends FleetBlobsParts, FleetUpstreamsParts {
   nowMs: () => number
 }
 
+type NodeEndpoint = (node: NodeRecord, request: HttpRequest) => Promise<Reply>
+
 export class Fleet {
   readonly #options: FleetOptions
   readonly #authenticator: NodeAuthenticator
@@ -134,6 +137,7 @@ export class Fleet {
   readonly #guessedBlobs: FleetBlobs
   readonly #listings: FleetListings
   readonly #upstreams: FleetUpstreams
+  readonly #further = new Map<string, NodeEndpoint>()
   readonly #stop = new AbortController()
 
   constructor(options: FleetOptions) {
@@ -144,6 +148,11 @@ export class Fleet {
     this.#guessedBlobs = new FleetBlobs({ ...options, blobs: options.guessing?.blobs ?? options.blobs })
     this.#listings = new FleetListings(options)
     this.#upstreams = new FleetUpstreams(options)
+  }
+
+  /** Lets a later feature answer members below /fleet/v1/VERB. */
+  extend(verb: string, endpoint: NodeEndpoint): void {
+    this.#further.set(verb, endpoint)
   }
 
   /** Ends the feeds. */
@@ -273,7 +282,7 @@ export class Fleet {
         return json({ user: await this.#options.authenticate(authorization, remote) })
       }
       default:
-        throw new RegistryError('missing', 'There is no such fleet endpoint')
+        return this.#further.get(verb)?.(node, request) ?? noEndpoint()
     }
   }
 
@@ -440,4 +449,8 @@ export class Fleet {
 function naturalNumber(text: string | null): number {
   const value = Number(text ?? 0)
   return Number.isSafeInteger(value) && value >= 0 ? value : 0
+}
+
+export function noEndpoint(): never {
+  throw new RegistryError('missing', 'There is no such fleet endpoint')
 }

@@ -41,6 +41,8 @@ export interface PartSettings {
   rates: RateLimits
   /** Bytes of memory that the caches share; undefined: the default. */
   cacheMemory?: number
+  /** Disk space for the entries of all build caches; undefined: the default. */
+  buildCacheBytes?: number
 }
 
 export interface PrimarySettings extends PartSettings {

@@ -24,6 +24,11 @@ export class CacheReports {
     this.#nowMs = nowMs
   }
 
+  /** The number of nodes that have reported. */
+  get nodes(): number {
+    return this.#ofNodes.size
+  }
+
   hear(node: string, report: CacheReport): void {
     this.#ofNodes.set(node, { ...report, atMs: this.#nowMs() })
   }

@@ -26,7 +26,7 @@ function textOf(value: unknown): string | undefined {
 }
 
 /** GitHub sends `event_name`, GitLab sends `pipeline_source`. */
-function isOfPullRequest({ event_name, pipeline_source, sub }: JWTPayload): boolean {
+export function isOfPullRequest({ event_name, pipeline_source, sub }: JWTPayload): boolean {
   if (typeof event_name === 'string' && event_name.startsWith('pull_request')) return true
   if (pipeline_source === 'merge_request_event' || pipeline_source === 'external_pull_request_event') return true
   return typeof sub === 'string' && sub.endsWith(':pull_request')

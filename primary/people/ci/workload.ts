@@ -3,6 +3,7 @@ import type { JWTPayload } from 'jose'
 import type { BuildFact, Workload } from '../../../protocol/contract/records/workload.js'
 import { cleanFacts } from '../../../protocol/contract/wire/build-step.js'
 import { sha256 } from '../../../protocol/runtime/sha256.js'
+import { triggerOf } from './trigger.js'
 
 /** Joins claims and text. undefined: one of the claims is missing. */
 type ClaimText = (parts: TemplateStringsArray, ...names: string[]) => string | undefined
@@ -74,5 +75,7 @@ export function workloadOf(claims: JWTPayload): Workload {
   const issuer = String(claims.iss)
   const { run, ...facts } = SYSTEMS.map((read) => read(claim, issuer)).find((one) => one.run !== undefined) ?? {}
   const { name: subject = '' } = cleanFacts({ name: String(claims.sub) })
-  return { issuer, subject, ...(run !== undefined && { run: sha256(run) }), facts: cleanFacts(facts) }
+  const trigger = triggerOf(claims)
+  const known = { ...(run !== undefined && { run: sha256(run) }), ...(trigger && { trigger }) }
+  return { issuer, subject, ...known, facts: cleanFacts(facts) }
 }

@@ -11,7 +11,11 @@ export interface SignedJson {
 
 /** `context`: the purpose of the signature, so that it cannot be used for anything else. */
 export function signed(context: string, value: object, key: KeyObject): SignedJson {
-  const text = JSON.stringify(value)
+  return signText(context, JSON.stringify(value), key)
+}
+
+/** The same for a value that is JSON already. */
+export function signText(context: string, text: string, key: KeyObject): SignedJson {
   return { text, signature: sign(null, Buffer.from(context + text), key).toString('base64url') }
 }
 

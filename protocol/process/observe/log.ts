@@ -34,7 +34,9 @@ export function logRequest(log: Logger, line: RequestLine): void {
   const read = method === 'GET' || method === 'HEAD'
   // The client sees only that its connection ended, so the reason is nowhere else.
   const isBrokenOff = status === CUT && line.error !== undefined && read
-  const notable = !read || traced || status >= 500 || isBrokenOff || ms >= SLOW_MS
+  // A build writes thousands of entries to its cache, and each entry records its writer.
+  const isRoutine = read || (status < 300 && path.startsWith('/cache/'))
+  const notable = !isRoutine || traced || status >= 500 || isBrokenOff || ms >= SLOW_MS
   if (!notable && !log.isLevelEnabled('debug')) return
   // Read the address only here, because it costs as much as a small reply.
   const fields = { id, method, path: masked(path), status, ms: Math.round(ms * 10) / 10, bytes, remote: line.remote }

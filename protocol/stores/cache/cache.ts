@@ -36,6 +36,14 @@ export interface CacheOptions extends Omit<DiskBlobsOptions, 'repair'> {
   onPinsBeyondLimit?: (usedBytes: number) => void
 }
 
+/** A user of the disk that gives up its room before a blob is evicted. */
+export interface YieldingUser {
+  /** What it takes on the disk, including files that it is removing. */
+  bytes(): number
+  /** Sees to it that so many bytes become free, if it has them. */
+  giveUp(bytes: number): void
+}
+
 /** Room for one blob. It ends with `keep` once the blob is stored, or with `release`. */
 export interface Reservation {
   /** Size of the blob in bytes. */
@@ -54,6 +62,8 @@ const UNSIZED_SHARE = 0.25
 export class Cache {
   readonly disk: DiskBlobs
   readonly limit: number
+  /** Set by what shares the disk and is worth less than any blob. */
+  yielding: YieldingUser | undefined
   #awaitsPins: boolean
   readonly #onPinsBeyondLimit: CacheOptions['onPinsBeyondLimit']
   readonly #spare: () => number
@@ -187,7 +197,8 @@ export class Cache {
 
   /** Evicts as many bytes as other users of the disk need, or everything that can be evicted. */
   makeSpace(): void {
-    const missing = -(this.#spare() + this.#evictingBytes)
+    this.#claimDisk(0)
+    const missing = this.#beyondDisk(0) - (this.yielding?.bytes() ?? 0)
     if (missing > 0) for (const digest of this.#victims(missing).digests) this.#evict(digest)
   }
 
@@ -314,15 +325,24 @@ export class Cache {
   /** Evicts until `bytes` fit. Evicts nothing if they cannot fit at all. */
   #makeRoom(bytes: number): boolean {
     const { digests, isEnough } = this.#victims(this.#missing(bytes))
-    if (isEnough) for (const digest of digests) this.#evict(digest)
-    return isEnough
+    if (!isEnough) return false
+    this.#claimDisk(this.#arriving + bytes)
+    for (const digest of digests) this.#evict(digest)
+    return true
+  }
+
+  #claimDisk(bytes: number): void {
+    if (this.yielding?.bytes()) this.yielding.giveUp(this.#beyondDisk(bytes))
+  }
+
+  #beyondDisk(bytes: number): number {
+    return bytes - this.#spare() - this.#evictingBytes
   }
 
   /** Number of bytes that must be evicted to make room for `bytes`. */
   #missing(bytes: number): number {
     const beyondLimit = this.#used + Math.max(0, this.disk.overheadBytes - FREE_OVERHEAD_BYTES) + bytes - this.limit
-    const beyondDisk = this.#arriving + bytes - this.#spare() - this.#evictingBytes
-    return Math.max(beyondLimit, beyondDisk)
+    return Math.max(beyondLimit, this.#beyondDisk(this.#arriving + bytes) - (this.yielding?.bytes() ?? 0))
   }
 
   /** The least recently used blobs that add up to `bytes`, or all that can be evicted. */

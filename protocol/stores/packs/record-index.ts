@@ -4,7 +4,6 @@
  * table is rebuilt. There are 256 tables, so that rebuilding one takes a fraction of a millisecond.
  */
 import { randomInt } from 'node:crypto'
-import type { Digest } from '../../contract/records/files.js'
 import { mixed } from '../../runtime/hash32.js'
 import { ENTRY_BYTES } from './format.js'
 import type { Pack } from './pack.js'
@@ -51,7 +50,8 @@ export class RecordIndex<P extends IndexedPack = Pack> {
     }
   }
 
-  find(digest: Digest): PackedRecord<P>[] {
+  /** `digest`: in lowercase hexadecimal. Only its first 18 digits are used. */
+  find(digest: string): PackedRecord<P>[] {
     const found: PackedRecord<P>[] = []
     const slots = this.#slots(hexAt(digest, 0, 2))
     if (slots.length === 0) return found

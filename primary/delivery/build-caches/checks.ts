@@ -1,0 +1,28 @@
+/** The doctor's checks of build caches, from their settings and the reports of all machines. */
+
+import { PRIMARY_MACHINE } from '../../../protocol/contract/records/build-cache.js'
+import { type Diagnosis, orOk, warning } from '../../../protocol/process/doctor/examine.js'
+import { cacheProblems } from '../../../protocol/registry/build-cache/observation.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import type { CacheReports } from './reports.js'
+
+export function checkCaches(metadata: Pick<Metadata, 'access' | 'accessAll'>, reports: CacheReports): Diagnosis[] {
+  const caches = metadata.accessAll('buildCache')
+  if (caches.length === 0) return []
+  const unwritten = caches
+    .filter(({ sources, accounts }) => sources.length + accounts.length === 0)
+    .map(({ key }) =>
+      warning(
+        `Nobody can write the protected space of the build cache ${key}, so people get no hits`,
+        `Name its source repository with: cairn cache update ${key} --source URL`,
+      ),
+    )
+  const all = reports.all()
+  const ofMachines = all.flatMap((report) => {
+    const { machine, name } = report
+    const isFiller = (key: string) => metadata.access('buildCache', key)?.fillers.includes(machine) !== false
+    return cacheProblems(machine === PRIMARY_MACHINE ? 'The primary' : `Node ${name}`, report, isFiller)
+  })
+  const machines = all.length === 1 ? 'The primary reports' : `The primary and ${all.length - 1} of the nodes report`
+  return orOk([...unwritten, ...ofMachines], `${machines} no problem with build caches`)
+}
