@@ -133,6 +133,11 @@ function inWords(value: unknown): unknown {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : value
 }
 
+export function ago(seconds: number): string {
+  if (seconds < 120) return `${seconds} seconds ago`
+  return seconds < 7200 ? `${Math.floor(seconds / 60)} minutes ago` : `${Math.floor(seconds / 3600)} hours ago`
+}
+
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
 export function size(bytes: unknown): string {

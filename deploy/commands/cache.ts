@@ -9,7 +9,7 @@ import {
   timeSavedInWords,
 } from '../../protocol/rest/shapes/cache-use.js'
 import { amount } from '../../protocol/runtime/amount.js'
-import { type Columns, type Terminal, tableOf } from '../terminal.js'
+import { ago, type Columns, type Terminal, tableOf } from '../terminal.js'
 import { operation } from './operation.js'
 import { commandGroup } from './rest.js'
 
@@ -56,7 +56,7 @@ function useText(use: CacheUse): string {
   const { key, days, entries, size_bytes, tools, machines } = use
   const lines = [
     `${key} holds ${entries} ${entries === 1 ? 'entry' : 'entries'} (${amount(size_bytes)}) on all machines together.`,
-    `Last ${days} days: hit rate ${hitRateInWords(use)}, time saved ${timeSavedInWords(use)}.`,
+    `Hit rate in the last ${days} days: ${hitRateInWords(use)}. Time saved: ${timeSavedInWords(use)}.`,
   ]
   if (tools.length > 0) lines.push('', tableOf({ TOOL: 'tool', ...COUNTS }, tools))
   const columns: Columns<CacheUse['machines'][number]> = {
@@ -64,7 +64,7 @@ function useText(use: CacheUse): string {
     ...COUNTS,
     ENTRIES: 'entries',
     SIZE: (machine) => amount(machine.size_bytes),
-    REPORTED: 'reported_at',
+    REPORTED: ({ reported_at }) => ago(Math.max(0, Math.round((Date.now() - Date.parse(reported_at)) / 1000))),
     PROBLEM: 'problem',
   }
   if (machines.length > 0) lines.push('', tableOf(columns, machines))

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { listOf, printable } from '../client.js'
 import type { QueryOf, ReplyOf } from '../routes.js'
-import { type ClientFlags, connect, print, type Terminal } from '../terminal.js'
+import { ago, type ClientFlags, connect, print, type Terminal } from '../terminal.js'
 import { clientCommand } from './options.js'
 
 type Explained = ReplyOf<'GET /repositories/{key}/explain'>
@@ -43,11 +43,6 @@ function details({ age_seconds, stale, files, files_held }: Explained['members']
     ...(stale === true ? ['its upstream could not be reached for a newer answer'] : []),
     ...(typeof files === 'number' && files > 0 ? [`${said(files_held)} of ${files} files are stored here`] : []),
   ]
-}
-
-function ago(seconds: number): string {
-  if (seconds < 120) return `${seconds} seconds ago`
-  return seconds < 7200 ? `${Math.floor(seconds / 60)} minutes ago` : `${Math.floor(seconds / 3600)} hours ago`
 }
 
 /** Makes a text printable, without the full stop that some reasons end with. */

@@ -144,6 +144,12 @@ const PAGES: Record<string, { shows: Asks; does: Record<string, Asks> }> = {
     does: { ...all('administrator', 'create preset'), release: 'authenticated' },
   },
   '/admin/stages/{name}': { shows: 'authenticated', does: all('administrator', 'save remove') },
+  '/admin/caches': { shows: 'authenticated', does: { create: 'administrator' } },
+  '/admin/caches/{key}': {
+    // The handlers of REST check the rights on the cache.
+    shows: 'authenticated',
+    does: { ...all('administrator', 'create withdraw remove'), ...all('authenticated', 'save purge empty') },
+  },
   '/admin/leases': { shows: 'auditor', does: all('administrator', 'create renew end recover void') },
   '/admin/protection': { shows: 'auditor', does: {} },
   '/admin/protection/block': { shows: 'authenticated', does: { block: 'administrator' } },
@@ -349,6 +355,7 @@ for (const name of ['name', 'username', 'user', 'group', 'key', 'member']) FIELD
 FIELDS.set('repository', 'mine')
 FIELDS.set('who', 'user someone')
 FIELDS.set('provider', 'oidc')
+FIELDS.set('writer', 'job')
 FIELDS.set('right', 'publish')
 FIELDS.set('settings', '{}')
 FIELDS.set('versions', 'mine/something')

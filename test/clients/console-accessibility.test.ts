@@ -102,6 +102,8 @@ describe('every page of the console', missing(CHROMIUM), () => {
     await api('POST', '/api/v1/advisory-sources/files/files', osv('TEST-1', affected('npm', 'gate', 'introduced:0')))
     await api('POST', '/api/v1/repositories', { key: 'charts', format: 'helm', is_public: true })
     await importAll(fleet, 'old', [`${fleet.primaryUrl}/repository/charts/`])
+    await api('POST', '/api/v1/caches', { key: 'compost' })
+    await api('POST', '/api/v1/caches/compost/purge', { node: 'primary' })
     await api('POST', '/api/v1/stages', { name: 'dev', repositories: ['web'] })
     await api('POST', '/api/v1/stages', { name: 'live', after: 'dev', approvals: 1 })
     await api('POST', '/api/v1/releases', { name: 'gate-1', versions: ['web/gate@1.0.0'] })

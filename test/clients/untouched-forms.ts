@@ -92,6 +92,17 @@ const RECORDS: [method: string, path: string, body: object][] = [
     '/plugins',
     installing(PLUGIN, { repositories: ['kept*', 'own*'], settings: { names: ['a, b', 'c'], token: 'a secret' } }),
   ],
+  [
+    'POST',
+    '/caches',
+    {
+      key: 'hold',
+      public: true,
+      project: 'harbour',
+      sources: ['https://forge.example/crew/*'],
+      branches: ['trunk', 'v*'],
+    },
+  ],
   ['POST', '/stages', { name: 'slip', repositories: ['kept'] }],
   [
     'POST',
@@ -135,6 +146,7 @@ const SHOWN: [page: string, address: string, record: string][] = [
   ['/admin/jobs/schedules/{name}', '/admin/jobs/schedules/upkeep', '/job-schedules'],
   ['/admin/webhooks/{name}', '/admin/webhooks/horn', '/webhooks/horn'],
   ['/admin/stages/{name}', '/admin/stages/sea', '/stages/sea'],
+  ['/admin/caches/{key}', '/admin/caches/hold', '/caches/hold'],
   ['/admin/plugins/{name}', '/admin/plugins/gate', '/plugins/gate'],
   ['/admin/identity-providers/{name}', '/admin/identity-providers/crew', '/identity-providers/crew'],
   ['/admin/trust-rules/{name}', '/admin/trust-rules/ci', '/trust-rules'],

@@ -196,6 +196,8 @@ describe('a registry with advisories, held versions, snapshots and retention rul
     let environment: Record<string, string>
 
     before(async () => {
+      await run('cache create builds')
+      await run('cache purge builds --account stolen')
       await replaceWhileHeld('third')
       await run('repo create aging --format npm --public')
       await publishNpm(fleet, 'aging', 'left', '1.0.0', '2.0.0')
@@ -253,6 +255,10 @@ describe('a registry with advisories, held versions, snapshots and retention rul
 
     it('the primary blocks malware from its first request on', async () => {
       assert.ok(await isBlocked('evil'))
+    })
+
+    it('a build cache keeps its purges', async () => {
+      assert.match(await run('cache show builds'), /^account +stolen /m)
     })
 
     it('the next backup is a full one, because the audit trail has begun again', async () => {

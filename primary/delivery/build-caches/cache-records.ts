@@ -58,9 +58,7 @@ export class CacheRecords {
   }
 
   purge(current: CurrentCache, { writers }: CachePurge, by: string): Promise<BuildCacheRecord> {
-    return this.#save(by, () =>
-      writers === 'all' ? { ...current(), since: randomId(), removals: [] } : this.#without(current(), writers, by),
-    )
+    return this.#save(by, () => (writers === 'all' ? emptied(current()) : this.#without(current(), writers, by)))
   }
 
   /** Grants that name exactly this cache are removed with it. */
@@ -87,6 +85,12 @@ export class CacheRecords {
       return record
     })
   }
+}
+
+/** The removal of a job also keeps that job from writing again, so it stays. It gets a new id, because no entry may name a known one. */
+function emptied(cache: BuildCacheRecord): BuildCacheRecord {
+  const removals = cache.removals.filter(({ of }) => of === 'job').map((removal) => ({ ...removal, id: randomId() }))
+  return { ...cache, since: randomId(), removals }
 }
 
 function randomId(): string {

@@ -32,7 +32,7 @@ const general = {
     option: '--project <key>',
     label: 'Project',
     hint: 'The project whose members have their roles in the cache',
-    empty: 'it belongs to no project',
+    empty: 'the cache belongs to no project',
     names: 'project',
   },
 } as const satisfies ResourceFields
@@ -57,7 +57,7 @@ const protection = {
     option: '--account <name...>',
     label: 'Accounts',
     hint: 'Accounts that write protected entries whatever they build, for CI systems that do not vouch for a branch',
-    empty: 'no account does',
+    empty: 'no account writes protected entries because of its name',
     names: 'user',
   },
   fillers: {
@@ -65,7 +65,7 @@ const protection = {
     option: '--filler <node...>',
     label: 'Nodes that may fill it',
     hint: 'Nodes whose protected entries other machines accept, by name or id. A node that is taken out loses its entries',
-    empty: 'only those of the primary are shared',
+    empty: "only the primary's protected entries are shared",
     names: 'node',
   },
 } as const satisfies ResourceFields
@@ -95,7 +95,7 @@ const removalShape = z.object({
 
 const inspected = z.object({
   ...replyFields(protection),
-  removals: z.array(removalShape).meta({ description: 'The purges since the cache was emptied, the oldest first' }),
+  removals: z.array(removalShape).meta({ description: 'The purges that still count, the oldest first' }),
   warnings: z.array(z.string()).meta({ description: 'Why the settings may not work as intended' }),
 })
 

@@ -164,7 +164,7 @@ describe('the administration of build caches', () => {
     assert.ok(!trail.includes(token.value.slice(0, -1)))
     assert.match(trail, /admin purged the entries of the account gone from the build cache purged/)
     await done('cache purge purged --all')
-    assert.deepEqual(await removalsOf('purged'), [])
+    assert.deepEqual(await removalsOf('purged'), [`job ${APP}/actions/runs/17`])
   })
 
   it('a node that is taken out of the fillers is purged, and a configuration file undoes neither', async () => {
