@@ -9,8 +9,13 @@ import type { Principal } from '../../../protocol/contract/records/principal.js'
 import { cacheAsRepository } from '../../../protocol/registry/access/cache-rights.js'
 import type { Gate } from '../../../protocol/registry/access/gate.js'
 import { accessRefused, requireAccess } from '../../../protocol/registry/access/refusal.js'
-import { cacheJson, cacheReadHandlers, settingWarnings, visibleCache } from '../../../protocol/rest/api/caches.js'
 import { cacheResource, type ShownCache } from '../../../protocol/rest/resources/cache.js'
+import {
+  cacheJson,
+  cacheReadHandlers,
+  settingWarnings,
+  visibleCache,
+} from '../../../protocol/rest/resources/cache-reads.js'
 import { endpointsOf } from '../../../protocol/rest/resources/endpoints.js'
 import { CacheRecords, type CacheRecordsParts } from './cache-records.js'
 import { purgeOf } from './purge.js'

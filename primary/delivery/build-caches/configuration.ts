@@ -1,7 +1,7 @@
 /** Build caches in configuration files. Purges are no settings, so a file neither makes nor undoes them. */
 
-import { shownNodeName } from '../../../protocol/rest/api/caches.js'
 import { cacheResource } from '../../../protocol/rest/resources/cache.js'
+import { shownNodeName } from '../../../protocol/rest/resources/cache-reads.js'
 import { switchedTo, withdrawnEntries } from '../../../protocol/rest/resources/measure.js'
 import { type ConfigurationSection, type FieldValues, sectionOf } from '../../../protocol/rest/resources/section.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'

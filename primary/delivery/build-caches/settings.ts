@@ -40,14 +40,14 @@ export function sourceGlob(given: string): string {
     throw invalid(
       'A source is the web address of a repository, such as https://github.com/acme/app, without a password',
     )
-  const path = address.pathname.replace(/\/+$/, '').replace(/\.git$/, '')
+  const path = address.pathname.replace(/\/$/, '').replace(/\.git$/, '')
   const [, owner = '', ...below] = path.split('/')
   if (address.host.includes('*') || owner.includes('*'))
     throw invalid(
       `${given} matches repositories that anybody can create. Name the owner, as in https://github.com/acme/*`,
     )
   const isPage = below.includes('-') || (address.host === 'github.com' && below.length > 1)
-  if (below.length === 0 || isPage || path.includes('//'))
+  if (below.length === 0 || isPage || [owner, ...below].includes(''))
     throw invalid(
       `${given} is not the address of a repository. Write it like https://github.com/acme/app, or end with /*`,
     )

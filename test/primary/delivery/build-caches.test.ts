@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test'
 import { packageRoot } from '../../../deploy/root.js'
 import type { ShownCache } from '../../../protocol/rest/resources/cache.js'
 import { cairn, type Said } from '../../deploy/scripted.js'
+import { cacheClient, cacheFleet } from '../../support/build-cache.js'
 import { consoleSession, type Fields } from '../../support/console-session.js'
 import { ADMIN_PASSWORD, type TestFleet, testFleet } from '../../support/fleet.js'
 
@@ -299,4 +300,30 @@ describe('the administration of build caches', () => {
     assert.match(listed, /^near +no/m)
     assert.doesNotMatch(listed, /hidden/)
   })
+})
+
+it("a cache's figures follow its real use, and emptying it does not let a purged job write again", async (t) => {
+  const { fleet, job, lastRun, person, close } = await cacheFleet()
+  t.after(close)
+  const environment = { CAIRN_URL: fleet.primaryUrl, CAIRN_TOKEN: fleet.admin.replace('Bearer ', '') }
+  const run = async (line: string) => (await cairn(line.split(' '), { folder: fleet.dir, environment })).out
+  const [first, second] = ['a'.repeat(32), 'b'.repeat(32)]
+  const reader = cacheClient(fleet.primaryUrl, person)
+  const honest = cacheClient(fleet.primaryUrl, await job())
+  const compromised = cacheClient(fleet.primaryUrl, await job())
+  await honest.put(first, 'good')
+  await compromised.put(second, 'bad')
+  await run(`cache purge app --job ${lastRun()}/job/7`)
+  assert.deepEqual([await reader.get(first), await reader.get(second)], ['good', 404])
+  const stats = await run('cache stats app')
+  assert.match(stats, /^gradle +50% +1 +1 +2 +not told$/m)
+  assert.match(stats, /^primary +50% .* seconds ago/m)
+  const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
+  assert.match((await session.get('/admin/caches/app')).text, /1 hit and 1 miss in 7 days/)
+  await honest.put(second, 'after the purge')
+  await run('cache purge app --all')
+  await compromised.put(first, 'bad')
+  assert.deepEqual([await reader.get(first), await reader.get(second)], [404, 404])
+  await honest.put(first, 'new')
+  assert.equal(await reader.get(first), 'new')
 })

@@ -6,9 +6,9 @@ import { cacheAsRepository } from '../../registry/access/cache-rights.js'
 import type { Gate } from '../../registry/access/gate.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
-import { cacheResource, type ShownCache } from '../resources/cache.js'
-import { endpointsOf, type OperationHandlers } from '../resources/endpoints.js'
 import { pageFrom } from '../shapes/page.js'
+import { cacheResource, type ShownCache } from './cache.js'
+import { endpointsOf, type OperationHandlers } from './endpoints.js'
 
 export interface CacheReadParts {
   metadata: Pick<Metadata, 'access' | 'accessAll'>
