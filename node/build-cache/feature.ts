@@ -87,6 +87,7 @@ function openBuildCaches(parts: BuildCacheNeeds) {
     limits,
     entries: async () => (await keeper.opened()).entries,
     mayHold: ({ repositories }, key) => isWithinLimits(repositories, { key, public: false }),
+    isFiller: ({ sub }, key) => state.access('buildCache', key)?.fillers.includes(sub) === true,
     mayShare: (key) => isCurrent(state.access('buildCache', key)),
     use: offices,
     ending: life.ending,

@@ -29,13 +29,14 @@ export interface CacheSiteParts {
   entries: () => Promise<CacheEntries>
   /** Whether the node with this certificate may hold the cache. */
   mayHold: (certificate: NodeCertificate, cache: string) => boolean
+  isFiller: (certificate: NodeCertificate, cache: string) => boolean
   /** Whether this node may pass the cache's entries on at the moment. */
   mayShare: (cache: string) => boolean
   use: { note(cache: string): void; follows(cache: string): boolean }
   ending: AbortSignal
 }
 
-/** A site with more nodes has hits from only some of them, and from what they have copied. */
+/** In a larger site, all nodes ask the same ones, beginning with the fillers. */
 const MOST_ASKED = 16
 const FETCHES_AT_ONCE = 32
 
@@ -88,21 +89,17 @@ export class CacheSite implements CacheNeighbours {
 
   /** Temporary nodes are not asked, because nobody accepts their entries. */
   #around(cache: string): Neighbour[] {
-    const { mesh, mayHold, ending } = this.#parts
+    const { mesh, mayHold, isFiller, ending } = this.#parts
     const isAsked = ({ peer, certificate }: ConnectedPeer) =>
       certificate.key === undefined && mesh.near(peer) && !mesh.isRelayed(peer) && mayHold(certificate, cache)
-    const peers = mesh
-      .members()
-      .filter(isAsked)
-      .map(({ peer }) => peer)
-    return peers
-      .sort()
-      .slice(0, MOST_ASKED)
-      .map((peer) => {
-        const neighbour = this.#neighbours.get(peer) ?? new Neighbour(peer, mesh, ending)
-        this.#neighbours.set(peer, neighbour)
-        return neighbour
-      })
+    const order = ({ peer, certificate }: ConnectedPeer) => `${isFiller(certificate, cache) ? 0 : 1}${peer}`
+    const asked = mesh.members().filter(isAsked)
+    if (asked.length > MOST_ASKED) asked.sort((a, b) => (order(a) < order(b) ? -1 : 1)).length = MOST_ASKED
+    return asked.map(({ peer }) => {
+      const neighbour = this.#neighbours.get(peer) ?? new Neighbour(peer, mesh, ending)
+      this.#neighbours.set(peer, neighbour)
+      return neighbour
+    })
   }
 
   /** An entry that does not arrive is a miss. */

@@ -138,6 +138,16 @@ describe('the store of build caches', () => {
     for (let at = 0; at < 100; at++) assert.ok(await get(`main ${at}`), `main ${at}`)
   })
 
+  it('bounds the number of tiny entries, which take more memory than disk', async () => {
+    await open(64 * MIB)
+    await put('main', Buffer.of(1))
+    for (let at = 0; at < 20_000; at += 100)
+      await Promise.all(Array.from({ length: 100 }, (_, more) => put(`${at + more}`, Buffer.of(), { space: 'pr' })))
+    const { entries } = store.shelves.of('app', false)
+    assert.ok(entries > 12_000 && entries < 19_000, `${entries}`)
+    assert.ok(await get('main'))
+  })
+
   it('reads an entry that is too large to its end, and evicts nothing for it', async () => {
     await open(4 * MIB)
     await put('small', randomBytes(KIB))
@@ -195,12 +205,15 @@ describe('the store of build caches', () => {
 
   it('gives up its room on a short disk before the cache of packages evicts anything', async () => {
     for (let at = 0; at < 40; at++) await put(`entry ${at}`, randomBytes(100 * KIB))
-    const spare = () => 6 * MIB - store.shelves.bytes - packages.used
-    const packages: Cache = await Cache.open(join(folder, '.packages'), { limit: 100 * MIB, spare })
+    const packages = await Cache.open(join(folder, '.packages'), { limit: 100 * MIB, spare: () => 5 * MIB - store.shelves.bytes })
     packages.yielding = store.shelves.yielding
-    const room = [packages.reserve(MIB), packages.reserve(4 * MIB)]
-    assert.ok(room.every(Boolean))
-    assert.ok(store.shelves.bytes <= 2 * MIB && store.shelves.bytes > 0, `${store.shelves.bytes}`)
+    const blob = await packages.disk.write(singleChunk(randomBytes(100 * KIB)), { limit: MIB })
+    packages.reserve(blob.size)?.keep(blob)
+    const used = packages.used
+    assert.ok(used > 0)
+    packages.reserve(3 * MIB)?.release()
+    assert.equal(packages.used, used)
+    assert.ok(store.shelves.bytes > MIB && store.shelves.bytes <= 2 * MIB, `${store.shelves.bytes}`)
     await packages.close()
   })
 })

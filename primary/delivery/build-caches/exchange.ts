@@ -59,6 +59,7 @@ export async function answerNode(parts: CacheExchangeParts, node: NodeRecord, re
   const { entries } = opened
   switch (`${request.method} ${request.path.split('/')[4]}`) {
     case 'POST report':
+      if (node.ephemeral) throw new RegistryError('forbidden', 'A temporary node does not report')
       reports.hear(node.id, await readJson(request, cacheReportSchema))
       return json(journalEnds(parts, opened, holds))
     case 'POST journal': {

@@ -27,7 +27,7 @@ export interface CacheAnswersParts {
   gate: Gate
   tools: readonly BuildTool[]
   nowMs: () => number
-  keeper: Pick<CacheKeeper, 'opened'>
+  keeper: Pick<CacheKeeper, 'opened' | 'budget'>
   neighbours?: CacheNeighbours
   /** Whether the request's host belongs to a repository, which then has the paths that no cache has. */
   isForRepository: (request: HttpRequest) => boolean
@@ -76,6 +76,7 @@ export class CacheAnswers {
 
   async #describe(request: HttpRequest, key: string): Promise<Reply> {
     const { reads, writes, reason } = (await this.#identify(request, key)).spaces
+    if (this.#parts.keeper.budget === 0) throw new RegistryError('unavailable', 'This machine keeps no build caches')
     return json({ key, reads: reads.map(shown), writes: writes ? shown(writes) : null, reason }, 200, UNKEPT)
   }
 

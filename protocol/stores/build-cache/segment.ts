@@ -18,6 +18,8 @@ const [ADDRESS_AT, LENGTH_AT] = [12, 18]
 export const MOST_ROWS = 16_384
 /** Longer records have files of their own. */
 export const SMALL_RECORD = 64 * 1024
+/** In bytes. The budget thus also bounds the memory for rows, to about a hundredth of itself. */
+const LEAST_CHARGE = 4096
 
 export class Segment {
   readonly folder: string
@@ -41,6 +43,11 @@ export class Segment {
     this.#rows = rows ?? Buffer.alloc(64 * ROW_BYTES)
     this.#isSealed = rows !== undefined
     while (rows && this.count < MOST_ROWS && (this.count + 1) * ROW_BYTES <= rows.length) this.#count()
+  }
+
+  /** What it counts for in the budget. */
+  get charge(): number {
+    return Math.max(this.bytes, this.count * LEAST_CHARGE)
   }
 
   /** Whether it takes no further entries. */

@@ -33,9 +33,14 @@ export class CacheShelf {
     return this.segments.reduce((sum, { entries }) => sum + entries, 0)
   }
 
+  /** What it counts for in the budget. */
+  get charge(): number {
+    return this.segments.reduce((sum, { charge }) => sum + charge, this.arriving)
+  }
+
   /** The heaviest shelf is the first to lose entries. */
   get weight(): number {
-    return this.bytes / (this.isProtected ? PROTECTED_SHARE : 1)
+    return this.charge / (this.isProtected ? PROTECTED_SHARE : 1)
   }
 
   largeFile(address: number): string {

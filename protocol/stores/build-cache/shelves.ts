@@ -50,9 +50,7 @@ export class Shelves {
   }
 
   get bytes(): number {
-    let bytes = 0
-    for (const shelf of this.#shelves.values()) bytes += shelf.bytes
-    return bytes
+    return this.#sum('bytes')
   }
 
   /** The budget, or less if the disk is short of room. */
@@ -67,7 +65,7 @@ export class Shelves {
   }
 
   get isNearlyFull(): boolean {
-    return this.bytes >= this.limit * NEARLY_FULL
+    return this.#sum('charge') >= this.#budget * NEARLY_FULL || this.bytes >= this.limit * NEARLY_FULL
   }
 
   async load(): Promise<void> {
@@ -113,7 +111,7 @@ export class Shelves {
   /** The segment that takes the shelf's new entries. */
   newest(shelf: CacheShelf): Segment {
     const last = shelf.segments.at(-1)
-    if (last && !last.isSealed && last.bytes < this.limit / SEGMENTS) return last
+    if (last && !last.isSealed && last.charge < this.limit / SEGMENTS) return last
     if (this.#isClosed) throw diskError(undefined)
     last?.seal()
     this.#makeFolder(shelf)
@@ -165,7 +163,7 @@ export class Shelves {
 
   /** Returns false if `asking` has more than its share, and nothing left to evict. */
   shrinkTo(bytes: number, asking?: CacheShelf): boolean {
-    while (this.bytes > bytes) {
+    while (this.bytes > bytes || this.#sum('charge') > this.#budget) {
       const [heaviest] = this.all.filter((one) => one.segments[0] || one === asking).sort((a, b) => b.weight - a.weight)
       const oldest = heaviest?.segments[0]
       if (!heaviest || !oldest) return false
@@ -201,6 +199,12 @@ export class Shelves {
     for (const segment of this.#segments.values()) segment.seal()
     this.descriptors.close()
     await Promise.all(this.#removals)
+  }
+
+  #sum(what: 'bytes' | 'charge'): number {
+    let sum = 0
+    for (const shelf of this.#shelves.values()) sum += shelf[what]
+    return sum
   }
 
   #evict(shelf: CacheShelf, segment: Segment): void {

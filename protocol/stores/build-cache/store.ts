@@ -29,6 +29,8 @@ export interface StoredEntry extends Pick<RecordEnding, 'head' | 'signed'> {
   remove(): void
 }
 
+type ListedEntry = Pick<StoredEntry, 'head' | 'remove'>
+
 export interface ArrivingEntry extends EntryPlace {
   cache: string
   body: AsyncIterable<Uint8Array>
@@ -75,11 +77,11 @@ export class CacheStore {
   }
 
   /** The entries of a shelf below a position, the newest first. */
-  async *before(shelf: CacheShelf, position: number): AsyncGenerator<[position: number, entry: StoredEntry], void> {
+  async *before(shelf: CacheShelf, position: number): AsyncGenerator<[position: number, entry: ListedEntry], void> {
     for (const pack of shelf.segments.toReversed()) {
       const rows = Math.min(pack.count, position - positionOf({ pack, ordinal: 0 }))
       for (let ordinal = rows - 1; ordinal >= 0; ordinal--) {
-        const entry = this.shelves.has({ pack, ordinal }) && (await this.#read(shelf, { pack, ordinal }))
+        const entry = this.shelves.has({ pack, ordinal }) && (await this.#read(shelf, { pack, ordinal }, true))
         if (entry) yield [positionOf({ pack, ordinal }), entry]
         if (pace.isDue) await pace.rest()
       }
@@ -170,14 +172,14 @@ export class CacheStore {
     return false
   }
 
-  async #read(shelf: CacheShelf, row: SegmentRow): Promise<StoredEntry | undefined> {
+  /** `isListing`: the entry will be neither opened nor touched, so its ending suffices. */
+  async #read(shelf: CacheShelf, row: SegmentRow, isListing = false): Promise<StoredEntry | undefined> {
     const { pack: segment, ordinal } = row
     const [address, length] = [segment.address(ordinal), segment.length(ordinal)]
     const isSmall = length <= SMALL_RECORD
     const path = isSmall ? segment.path('small') : shelf.largeFile(address)
-    const bytes = await (isSmall
-      ? this.#bytes(path, address, length)
-      : this.#bytes(path, length - LONGEST_ENDING, LONGEST_ENDING))
+    const wanted = isSmall && !isListing ? length : Math.min(length, LONGEST_ENDING)
+    const bytes = await this.#bytes(path, (isSmall ? address : 0) + length - wanted, wanted)
     const remove = () => this.shelves.remove(shelf, row)
     // The entry stays if the disk is only busy, as with too many open files.
     if (!bytes) return undefined
