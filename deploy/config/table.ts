@@ -248,7 +248,9 @@ export const SETTINGS = {
     help: 'Region of the node; it gets the log and blobs from hubs of its region instead of the primary',
   }),
   hub: setting(kinds.flag, ['node'], 'no', { help: 'Whether the node is a hub of its region' }),
-  uploadRate: optional(kinds.bandwidth, ['node'], 'no limit', { help: 'Bandwidth limit for sending to peers' }),
+  uploadRate: optional(kinds.bandwidth, ['node'], 'no limit', {
+    help: 'Bandwidth limit for sending to peers, and for the entries of build caches that go to the primary',
+  }),
   downloadRate: optional(kinds.bandwidth, ['node'], 'no limit', {
     help: 'Bandwidth limit for fetching from peers and the primary',
   }),

@@ -205,7 +205,10 @@ describe('the store of build caches', () => {
 
   it('gives up its room on a short disk before the cache of packages evicts anything', async () => {
     for (let at = 0; at < 40; at++) await put(`entry ${at}`, randomBytes(100 * KIB))
-    const packages = await Cache.open(join(folder, '.packages'), { limit: 100 * MIB, spare: () => 5 * MIB - store.shelves.bytes })
+    const packages = await Cache.open(join(folder, '.packages'), {
+      limit: 100 * MIB,
+      spare: () => 5 * MIB - store.shelves.bytes,
+    })
     packages.yielding = store.shelves.yielding
     const blob = await packages.disk.write(singleChunk(randomBytes(100 * KIB)), { limit: MIB })
     packages.reserve(blob.size)?.keep(blob)

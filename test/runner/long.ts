@@ -7,6 +7,7 @@ const LONG = [
   'advisories/',
   'releases/',
   'bad-inputs/',
+  'build-cache/sharing.',
   'clients/',
   'deploy/connect/command.',
   'deploy/embedded.',

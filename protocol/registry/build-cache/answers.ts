@@ -43,9 +43,6 @@ interface CacheCaller {
   spaces: CallerSpaces
 }
 
-const ADDRESS = /^\/cache\/([^/]+)(?:\/+([^/]*)(.*))?$/
-/** Nx sends `Bearer` if its variable is empty, and Gradle sends an empty password. */
-const NO_TOKEN = /^Bearer *$/i
 /** The same address has other entries for other callers, so no proxy may keep a reply. */
 const UNKEPT = { 'cache-control': 'no-store' }
 
@@ -60,15 +57,16 @@ export class CacheAnswers {
 
   /** undefined: the path is not that of a cache. */
   handle(request: HttpRequest): Promise<Reply> | Reply | undefined {
-    const [, key, toolName = '', rest = ''] = (request.path.startsWith('/cache/') && ADDRESS.exec(request.path)) || []
+    if (!request.path.startsWith('/cache/')) return undefined
+    // With a slash at the end of their address, some tools send two.
+    const [, key, toolName = '', ...rest] = request.path.split('/').filter(Boolean)
     const { metadata, tools, isForRepository } = this.#parts
     if (key === undefined || (!metadata.access('buildCache', key) && isForRepository(request))) return undefined
     if (toolName === '')
       return isRead(request) ? this.#describe(request, key) : notAllowed(request.method, ['GET'], request)
     const tool = tools.find(({ name }) => name === toolName)
     if (!tool) return problem(unknownTool(tools), request)
-    // With a slash at the end of their address, some tools send two.
-    const path = rest.replace(/\/+/g, '/').slice(1)
+    const path = rest.join('/')
     const fixed = tool.fixedReply?.(request, path)
     if (fixed) return fixed
     return this.#answer(request, key, tool, path).catch((error: unknown) => refusal(error, request, tool))
@@ -179,8 +177,9 @@ function escaped(text: string): string {
   return encodeURIComponent(text.toWellFormed())
 }
 
+/** If the token's variable is empty, Nx sends only `Bearer`, and Gradle an empty password. */
 function isEmpty(authorization: string | undefined): boolean {
-  if (authorization === undefined || NO_TOKEN.test(authorization)) return true
+  if (authorization === undefined || /^Bearer *$/i.test(authorization)) return true
   const pair = /^Basic /i.test(authorization) ? Buffer.from(authorization.slice(6), 'base64').toString() : ''
   return pair.indexOf(':') === pair.length - 1 && pair !== '' && !isTokenText(pair.slice(0, -1))
 }
