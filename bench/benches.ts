@@ -5,6 +5,7 @@ import { advisories } from './rows/advisories.js'
 import { apply } from './rows/apply.js'
 import { backups } from './rows/backup.js'
 import { budgets } from './rows/budgets.js'
+import { buildCache } from './rows/build-cache.js'
 import { catchUp } from './rows/catch-up.js'
 import { churn } from './rows/churn.js'
 import { company } from './rows/company.js'
@@ -84,6 +85,7 @@ const longBenches: readonly Bench[] = [
   patchBytes,
   patchTimes,
   patchMemory,
+  buildCache,
   simulation,
 ]
 
