@@ -12,7 +12,7 @@ import {
 import { grantList } from '../../../protocol/rest/shapes/grants.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
 import { statPanel, statPanels } from '../../charts/stat-panel.js'
-import type { FieldBuilder, FieldChoice } from '../../fields.js'
+import type { FieldBuilder } from '../../fields.js'
 import { filledValue } from '../../form.js'
 import { type Content, html } from '../../html.js'
 import { api } from '../../rest.js'
@@ -27,7 +27,7 @@ import { handlerOf, resourceTable } from '../resource-pages.js'
 const NO_CACHES =
   'There are no build caches. With one, tools such as Gradle, Bazel and ccache download what CI has built already.'
 const COUNTS = ['Hit rate', 'Hits', 'Misses', 'Writes', 'Time saved'].map(numbers)
-const WRITERS: readonly FieldChoice[] = [
+const WRITERS: readonly [field: string, label: string][] = [
   ['job', 'A CI job'],
   ['token', 'A token'],
   ['account', 'An account'],
