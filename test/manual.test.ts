@@ -22,6 +22,7 @@ const root = packageRoot()
 const FOLDERS = ['protocol', 'formats', 'primary', 'node', 'admin', 'migrations', 'deploy', 'bench', 'test']
 /** Variables that are no settings of a part. */
 const OTHER_VARIABLES = new Set([
+  'CAIRN_BENCH_BAZEL_REMOTE',
   'CAIRN_BENCH_COMPANY',
   'CAIRN_BENCH_CONDA_BUILDS',
   'CAIRN_BENCH_CONDA_PACKAGES',
