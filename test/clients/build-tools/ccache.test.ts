@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { installed, program } from '../client.js'
-import { type CachingTool, projectInC } from './machines.js'
+import { type CachingTool, PARTS, projectInC } from './machines.js'
 import { describeBuildTool } from './story.js'
 
 const ccache: CachingTool = {
