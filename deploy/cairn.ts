@@ -2,8 +2,10 @@
 /** Runs the program `cairn`. Everything else is in files that the build bundles: see build.mjs. */
 import { homedir } from 'node:os'
 
-const { runProgram } = await import('./program.js')
-const code = await runProgram(process.argv.slice(2), {
+const args = process.argv.slice(2)
+const isForGo = /^cache\ngo\n\w[^\n]*(?:\n--url\n[^\n]+)?$/.test(args.join('\n'))
+const { runProgram } = await (isForGo ? import('./build-cache/go/command.js') : import('./program.js'))
+const code = await runProgram(args, {
   out: process.stdout,
   err: process.stderr,
   input: process.stdin,

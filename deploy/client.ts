@@ -288,7 +288,7 @@ function hintFor(reason: string, url: string): string {
   return /^(ERR_SSL_|EPROTO)/.test(reason) ? `; try ${other}` : ''
 }
 
-function reasonOf(error: unknown): string {
+export function reasonOf(error: unknown): string {
   let last = error
   while (last instanceof Error && last.cause instanceof Error) last = last.cause
   if (!(last instanceof Error)) return String(last)

@@ -24,6 +24,7 @@ export const COMMAND_PAGES: Readonly<Record<string, readonly string[]>> = {
   'repositories/stages': ['stage'],
   'repositories/builds': ['build'],
   'build-caches/administration': ['cache'],
+  'build-caches/go': ['cache go'],
   'protection/overview': ['explain', 'repo withheld'],
   'protection/rules': ['rule'],
   'protection/trying-rules': ['rule report', 'rule enforce', 'rule stopped'],

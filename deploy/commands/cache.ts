@@ -10,6 +10,7 @@ import {
 } from '../../protocol/rest/shapes/cache-use.js'
 import { amount } from '../../protocol/runtime/amount.js'
 import { ago, type Columns, type Terminal, tableOf } from '../terminal.js'
+import { cacheGoCommand } from './cache-go.js'
 import { operation } from './operation.js'
 import { commandGroup } from './rest.js'
 
@@ -30,6 +31,7 @@ export function cacheCommand(terminal: Terminal): Command {
     operation(cacheResource, 'use', 'stats <key>', { says: useText }),
     operation(cacheResource, 'purge', 'purge <key>', { says: ({ summary }) => summary }),
     operation(cacheResource, 'delete', 'remove <key>'),
+    cacheGoCommand(terminal),
   ])
 }
 

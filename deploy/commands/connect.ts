@@ -1,5 +1,6 @@
 /** The options of `cairn connect`. Its work is done in deploy/connect/, which is loaded only when the command runs. */
 import { type Command, Option } from 'commander'
+import { cacheKey } from '../build-cache/key.js'
 import type { ConnectFlags } from '../connect/flags.js'
 import { oneLoginAtATime } from '../login/one-at-a-time.js'
 import { isRunner, type Terminal } from '../terminal.js'
@@ -7,7 +8,7 @@ import { withLoginOptions } from './account.js'
 import { clientCommand, repeatable } from './options.js'
 
 const LOGIN = ['username', 'passwordStdin', 'oidcTokenFile', 'browser', 'admin', 'publish']
-const CHOICES = ['repository', 'node', 'auto', ...LOGIN]
+const CHOICES = ['repository', 'cache', 'node', 'auto', ...LOGIN]
 
 export function connectCommand(terminal: Terminal, ended: (code: number) => void): Command {
   const command = clientCommand('connect', "point this machine's package clients at the nearest node")
@@ -17,6 +18,12 @@ export function connectCommand(terminal: Terminal, ended: (code: number) => void
       repeatable,
     )
     .option('--client <program>', 'client to set up or check; repeatable; default: all that are installed', repeatable)
+    .option(
+      '--cache <key>',
+      'also point Gradle, Bazel, ccache, sccache, Turborepo, Nx and Go at this build cache',
+      cacheKey,
+    )
+    .option('--no-cache', 'stop that')
     .option('--node <name>', 'use this node instead of the nearest one')
     .option('--allow-http', 'accept a node without https although the registry has it')
     .option('--dry-run', 'only show what would change')

@@ -4,17 +4,18 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { mkdir, writeFile } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Command } from 'commander'
 import type { RunningNode } from '../../node/main.js'
 import type { VisibleRepository } from '../../node/serving/visible-repositories.js'
 import type { Format } from '../../protocol/format/format.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
+import type { JobCache } from '../build-cache/job-cache.js'
+import { cacheKey } from '../build-cache/key.js'
 import { recordStep } from '../builds/run-record.js'
-import { environmentOf, hasEnvironment } from '../client-variables.js'
+import { environmentOf, hasEnvironment, writeClientFiles } from '../client-variables.js'
 import { nodeSettings } from '../config/parts.js'
 import { credentialFor, loginToken } from '../credentials.js'
 import { loadClientFormats } from '../format-modules/setting.js'
@@ -31,6 +32,7 @@ import { pastProxy } from './past-proxy.js'
 interface RunFlags {
   join?: string
   repository?: string[]
+  cache?: string
   record: boolean
   buildName?: string
   buildNumber?: string
@@ -55,6 +57,7 @@ export function runCommand(terminal: Terminal, exit: (code: number) => void): Co
       'repository for the clients of its format; repeatable; default: a virtual one',
       repeatable,
     )
+    .option('--cache <key>', 'build cache for Gradle, Bazel, ccache, sccache, Turborepo, Nx and Go', cacheKey)
     .option('--build-name <name>', "name in the build's record; default: from the CI system's variables")
     .option('--build-number <number>', 'steps with the same name and number add to one record')
     .option('--no-record', 'do not record what the command downloads and publishes')
@@ -67,7 +70,7 @@ export function runCommand(terminal: Terminal, exit: (code: number) => void): Co
 
 async function runBeside(
   command: string[],
-  { join: key, repository = [], record, buildName, buildNumber }: RunFlags,
+  { join: key, repository = [], cache, record, buildName, buildNumber }: RunFlags,
   folder: string,
   terminal: Terminal,
 ): Promise<number> {
@@ -90,6 +93,7 @@ async function runBeside(
     buildStep: watch,
     onlyBorrows: true,
   })
+  let jobCache: JobCache | undefined
   try {
     await untilSynced(node)
     const found = await node.visibleRepositories(token)
@@ -101,10 +105,16 @@ async function runBeside(
       mirrored_site: one.site,
     }))
     const variables = await clientVariables([...chosen, ...sites], { url: node.url, token, folder }, formats, terminal)
+    if (cache !== undefined) {
+      const { openJobCache } = await import('../build-cache/job-cache.js')
+      const inherited = { ...terminal.environment, ...variables }
+      const registry = client.origins.url.source === 'default' ? undefined : home
+      jobCache = await openJobCache({ key: cache, url: node.url, registry, token, folder, inherited }, terminal)
+    }
     const startedAt = new Date()
     const exitCode = await exitCodeOf(
       command,
-      { CAIRN_URL: node.url, ...pastProxy(terminal.environment), ...variables },
+      { CAIRN_URL: node.url, ...pastProxy(terminal.environment), ...variables, ...jobCache?.variables },
       terminal,
     )
     for (const name of await lockFilesNaming(node.url, terminal.folder))
@@ -115,6 +125,7 @@ async function runBeside(
     if (watch) await recordStep({ ...step, watch }, { url: node.url, token }, terminal)
     return exitCode
   } finally {
+    await jobCache?.close()
     await node.close()
   }
 }
@@ -193,11 +204,7 @@ async function clientVariables(
     const made =
       format && environmentOf(format, { base, key, token, folder: own, mirroredSite, platform, ...kind }, inherited)
     Object.assign(all, made?.variables)
-    for (const [file, text] of Object.entries(made?.files ?? {})) {
-      const path = join(own, file)
-      await mkdir(dirname(path), { recursive: true })
-      await writeFile(path, text, { mode: 0o600 })
-    }
+    await writeClientFiles(own, made?.files)
   }
   return all
 }

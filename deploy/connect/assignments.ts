@@ -79,6 +79,8 @@ export function planClients(
     notes: [],
     hasMalformedFile: false,
   }
+  // The settings of build tools go, unless they are planned again.
+  for (const path of journal.connection?.cache?.paths ?? []) refusalOf(() => planned.plan.restore(path))
   if (destination.authorities) planned.plan.add([destination.authorities])
   for (const one of assigned) {
     const { name, setup } = one.client

@@ -9,6 +9,7 @@ import { ParallelQueue } from '../../protocol/runtime/parallel.js'
 import { EXIT } from '../exit-code.js'
 import { print, type Terminal, tableOf } from '../terminal.js'
 import { assign } from './assignments.js'
+import { checkCache } from './check/cache.js'
 import { type KnownFleet, SourceJudge } from './check/judge.js'
 import { checkedProject, readSettings } from './check/project.js'
 import { checkPublishing } from './check/publishing.js'
@@ -25,7 +26,9 @@ const AT_ONCE = 3
 export async function check(flags: SessionFlags & { client?: string[] }, terminal: Terminal): Promise<number> {
   const journal = readJournal(terminal)
   const named = flags.client ?? journal.connection?.clients
-  const clients = await (named ? machineClients(named, [], terminal) : installedClients(terminal))
+  const clients = await (named
+    ? machineClients(named, [], terminal, journal.connection?.cache?.tools)
+    : installedClients(terminal))
   const judge = new SourceJudge(await knownFleet(flags, journal, terminal), terminal)
   if (!flags.client) clients.push(...(await installedSince(journal.connection, judge, terminal)))
   const queue = new ParallelQueue(AT_ONCE)
@@ -36,6 +39,7 @@ export async function check(flags: SessionFlags & { client?: string[] }, termina
     return [...reading, ...publishing.map((row) => ({ client: client.name, ...row }))]
   }
   const rows = (await Promise.all(clients.map((client) => queue.run(() => rowsOf(client))))).flat()
+  rows.push(...(await checkCache(journal.connection, flags.client, judge, terminal)))
   print(terminal, flags, rows, () =>
     rows.length === 0
       ? 'No client that this command knows is installed'

@@ -1,5 +1,6 @@
 /** `cairn connect` and its undo: choose, plan, show, ask, write. */
 
+import { BUILD_TOOL_PROGRAMS } from '../../formats/build-tools/clients.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { type Credential, updateMachine } from '../credentials.js'
 import { EXIT } from '../exit-code.js'
@@ -8,7 +9,7 @@ import { withMembers } from '../sites.js'
 import { ask, counted, print, type Terminal } from '../terminal.js'
 import { assign, type ClientAssignment, type ClientDestination, planClients, refusalOf } from './assignments.js'
 import { authoritiesFile } from './authorities.js'
-import { chooseDestination } from './destination.js'
+import { chooseWithCache, planTools, wantedCache } from './cache.js'
 import type { ConnectFlags } from './flags.js'
 import { type MachineClient, machineClients } from './installed.js'
 import { type ConnectJournal, type LastConnection, readJournal } from './journal.js'
@@ -71,19 +72,25 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
     flags.client ?? (hasNamedClients ? [] : undefined),
     before?.clients ?? [],
     terminal,
+    flags.cache || before?.cache ? BUILD_TOOL_PROGRAMS : [],
   )
   const opened = await openSession(flags, before, terminal)
   if (flags.refresh && opened.health.fleet !== before?.fleet)
     throw new RegistryError('unavailable', `Another registry answers at ${opened.named}`)
   const first = await loggedIn(opened, flags, terminal)
   const { assigned, used, needed, notes } = await assignRepositories(clients, first, before, flags)
-  const place = await chooseDestination(first, { used, needed }, flags)
+  const cache = wantedCache(flags, before?.fleet === first.health.fleet ? before.cache : undefined)
+  const place = await chooseWithCache(first, { used, needed }, cache?.key, flags)
   const { url } = place.chosen
   if (!flags.json) terminal.out.write(`${addressTable(place.measured)}\n`)
 
   const authorities = await authoritiesFile(url, terminal)
-  const planFor = (destination: Pick<ClientDestination, 'token' | 'publishing'>) =>
-    planClients(assigned, { site: url, otherSites: place.otherSites, authorities, ...destination }, journal, terminal)
+  const { otherSites, mayWrite } = place
+  const planFor = (destination: Pick<ClientDestination, 'token' | 'publishing'>) => {
+    const planned = planClients(assigned, { site: url, otherSites, authorities, ...destination }, journal, terminal)
+    const target = cache && mayWrite !== undefined && { site: url, key: cache.key, token: destination.token, mayWrite }
+    return { ...planned, tools: target ? planTools(planned.plan, target, cache.tools, terminal) : undefined }
+  }
   const question = { assigned, address: url, plan: planFor({ token: first.token }).plan }
   const publishing = await choosePublishing(first, question, flags, terminal)
   const { session, rights } = publishing
@@ -97,10 +104,13 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
     })
   const planned = planWith(session.login)
   const told = await tokenNotes(session, needed)
-  notes.push(...place.notes, ...told.notes, ...publishing.notes, ...planned.notes)
-  if (planned.connected.length === 0)
+  notes.push(...place.notes, ...told.notes, ...publishing.notes, ...planned.notes, ...(planned.tools?.notes ?? []))
+  const { connected: tools = [], paths = [] } = planned.tools ?? {}
+  const connected = [...planned.connected, ...tools]
+  // Settings that an earlier cache has left must still be taken out.
+  if (connected.length === 0 && !before?.cache)
     throw new RegistryError('invalid', ['No client can be connected', ...notes].join('\n'))
-  const isLeftAlone = ({ name }: MachineClient) => flags.client?.includes(name) && !planned.connected.includes(name)
+  const isLeftAlone = (name: string) => flags.client?.includes(name) && !connected.includes(name)
   return {
     journal,
     plan: planned.plan,
@@ -113,6 +123,7 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
       clients: [...new Set([...(before?.clients ?? []), ...assigned.map(({ client }) => client.name)])].filter(
         (name) => !planned.unfit.includes(name),
       ),
+      cache: cache && { ...cache, connected: tools, paths, mayWrite: mayWrite ?? false },
       token: session.login ? undefined : session.token,
       isAnonymous: flags.anonymous === true,
       allowsHttp: flags.allowHttp === true,
@@ -124,7 +135,8 @@ async function propose(flags: ConnectFlags, terminal: Terminal): Promise<Connect
     isPartial:
       used.some(({ key }) => told.unreadable.includes(key)) ||
       planned.hasMalformedFile ||
-      (!flags.refresh && clients.some(isLeftAlone)),
+      planned.tools?.hasMalformedFile === true ||
+      (!flags.refresh && [...clients.map(({ name }) => name), ...(cache?.tools ?? [])].some(isLeftAlone)),
   }
 }
 
@@ -139,7 +151,7 @@ async function assignRepositories(
   const offered = await offeredRepositories(session.client, flags.repository ?? [])
   const named = [...new Set([...(flags.repository ?? []), ...(last?.repositories ?? [])])]
   const { assigned, notes } = assign(clients, offered, named, flags.client)
-  if (assigned.length === 0) {
+  if (assigned.length === 0 && !flags.cache && !before?.cache) {
     const hint = session.token === undefined ? ' without a log-in; use --browser or --username, or set CAIRN_TOKEN' : ''
     throw new RegistryError('missing', [`No installed client can be connected${hint}`, ...notes].join('\n'))
   }
@@ -178,11 +190,13 @@ async function carryOut(
     throw new RegistryError('invalid', 'Nothing was changed')
   if (!flags.dryRun) ((await completed?.()) ?? plan).apply(terminal, connection)
   const url = connection?.url
-  print(terminal, flags, { node, url, clients, files, notes, is_applied: !flags.dryRun, publishes }, () => {
+  const cache = connection?.cache && { key: connection.cache.key, tools: connection.cache.connected }
+  print(terminal, flags, { node, url, clients, files, notes, is_applied: !flags.dryRun, publishes, cache }, () => {
     if (flags.dryRun) return 'Nothing was changed, because of --dry-run'
     if (!clients) return `Restored ${counted(changed, 'file')}`
     return [
-      `${changed > 0 ? 'Connected' : 'Already connected:'} ${clients.join(', ')} to ${node} at ${url}`,
+      `${changed > 0 ? 'Connected' : 'Already connected:'} ${clients.join(', ') || 'this machine'} to ${node} at ${url}`,
+      ...(cache?.tools.length ? [`The cache ${cache.key} is set up for ${cache.tools.join(', ')}.`] : []),
       ...(publishes.length > 0 ? [`They can publish to ${publishes.join(', ')}.`] : []),
       'Variables and project files can override this; `cairn connect --check` asks the clients.',
     ].join('\n')

@@ -17,10 +17,14 @@ export interface ChosenDestination extends NodeChoice {
 }
 
 /** `used`: the repositories that the clients name. `needed`: those with their members. */
+export type NeededRepositories = Record<'used' | 'needed', readonly OfferedRepository[]>
+
+/** `tryMore` throws if an address lacks something else that is needed. */
 export async function chooseDestination(
   session: FleetSession,
-  { used, needed }: Record<'used' | 'needed', readonly OfferedRepository[]>,
+  { used, needed }: NeededRepositories,
   flags: ConnectFlags,
+  tryMore?: (url: string) => Promise<void>,
 ): Promise<ChosenDestination> {
   const { token, named, last, client } = session
   const { machines, note } = await machinesOf(session, keysOf(used))
@@ -37,7 +41,7 @@ export async function chooseDestination(
       allowHttp: flags.allowHttp,
       // Nobody has said that the machine is still in the network where plain http was acceptable.
       mayMoveTo: (url) => !(isElsewhere || flags.refresh) || [named, last?.url].includes(url) || isVerifiable(url),
-      tryOut: (url) => tryRepositories(new Client({ url, token }), keysOf(needed)),
+      tryOut: (url) => tryRepositories(new Client({ url, token }), keysOf(needed), undefined, () => tryMore?.(url)),
     })
   const node = flags.refresh ? last?.node : flags.node
   const choice = await among(node).catch((error: unknown) => {

@@ -3,6 +3,8 @@ import type { SessionFlags } from './session.js'
 
 export interface ConnectFlags extends SessionFlags {
   repository?: string[]
+  /** false: `--no-cache`. */
+  cache?: string | false
   client?: string[]
   node?: string
   dryRun?: boolean

@@ -27,11 +27,12 @@ export interface MachineClient {
 
 const LIMITS = { timeout: 180_000, killSignal: 'SIGKILL', maxBuffer: 8 * 1024 * 1024 } as const
 
-/** The clients that are named, or else all that are installed or download from sites, and in both cases those in `also`. */
+/** The clients that are named, or else all that are installed or download from sites, and in both cases those in `also`. The build `tools` may be named, too. */
 export async function machineClients(
   named: readonly string[] | undefined,
   also: readonly string[],
   terminal: Terminal,
+  tools: readonly string[] = [],
 ): Promise<MachineClient[]> {
   await loadClientFormats(terminal)
   const all: MachineClient[] = []
@@ -40,9 +41,13 @@ export async function machineClients(
       const path = setup.programs.map((name) => findProgram(name, terminal)).find(Boolean)
       all.push({ name: setup.programs[0], format: format.name, setup, path })
     }
-  const unknown = named?.find((name) => !all.some(({ setup }) => setup.programs.includes(name)))
-  if (unknown !== undefined)
-    throw usageError(`--client takes ${all.map(({ name }) => name).join(', ')}, but not ${unknown}`)
+  const unknown = named?.find(
+    (name) => !tools.includes(name) && !all.some(({ setup }) => setup.programs.includes(name)),
+  )
+  if (unknown !== undefined) {
+    const known = new Set([...all.map(({ name }) => name), ...tools])
+    throw usageError(`--client takes ${[...known].join(', ')}, but not ${unknown}`)
+  }
   const isExpected = ({ preset, isAbsentOnWindows }: ClientSetup): boolean =>
     preset !== undefined && !(isAbsentOnWindows && terminal.platform === 'win32')
   return all.filter(

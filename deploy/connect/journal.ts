@@ -8,6 +8,17 @@ import { cairnFolder, type Home } from '../platform/home.js'
 import { writePrivateFile } from '../platform/private-file.js'
 import { fileEditSchema } from './edits.js'
 
+const cacheSchema = z.object({
+  key: z.string(),
+  /** The build tools that should use it, and those of them that do. */
+  tools: z.array(z.string()),
+  connected: z.array(z.string()),
+  mayWrite: z.boolean(),
+  /** The files with their settings. */
+  paths: z.array(z.string()),
+})
+export type ConnectedCache = z.output<typeof cacheSchema>
+
 const journalSchema = z.object({
   connection: z
     .object({
@@ -23,6 +34,7 @@ const journalSchema = z.object({
       /** The repositories in use. */
       repositories: z.array(z.string()),
       clients: z.array(z.string()),
+      cache: cacheSchema.optional(),
       /** The user has named the clients, so others that are installed stay as they are. */
       hasNamedClients: z.boolean().default(false),
       /** The token from CAIRN_TOKEN, which serves the next time, too. */

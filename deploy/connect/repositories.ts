@@ -64,6 +64,7 @@ export async function tryRepositories(
   client: Client,
   keys: readonly string[],
   pausesMs: readonly number[] = TOKEN_PAUSES_MS,
+  tryMore?: () => Promise<void> | undefined,
 ): Promise<string | undefined> {
   try {
     for (let at = 0; at < keys.length; at += AT_ONCE) {
@@ -72,12 +73,13 @@ export async function tryRepositories(
       )
       if (problem) return problem
     }
+    await tryMore?.()
     return undefined
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
     if (error.kind !== 'unauthenticated' || pausesMs.length === 0) return error.message
     await delay(pausesMs[0])
-    return tryRepositories(client, keys, pausesMs.slice(1))
+    return tryRepositories(client, keys, pausesMs.slice(1), tryMore)
   }
 }
 

@@ -15,7 +15,12 @@ import {
   type UserMachine,
 } from '../../protocol/format/client-setup.js'
 import type { Format } from '../../protocol/format/format.js'
-import type { PackageClient, SettingValue, ValueSetting } from '../../protocol/format/package-client.js'
+import type {
+  ConfiguredClient,
+  PackageClient,
+  SettingValue,
+  ValueSetting,
+} from '../../protocol/format/package-client.js'
 import { findPath, pathOf } from '../../protocol/format/settings-place.js'
 import { fileText, isList, keyOf, plainText, SPELLINGS } from '../../protocol/format/settings-text.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
@@ -63,7 +68,7 @@ function setupOf(format: Format, { name, connect }: PackageClient, preset: strin
   }
 }
 
-function filesOf(client: PackageClient, hasToken: boolean, machine: UserMachine): SettingsFile[] {
+export function filesOf(client: ConfiguredClient, hasToken: boolean, machine: UserMachine): SettingsFile[] {
   const refusal = client.connect?.refusal?.(machine)
   if (refusal !== undefined) throw new RegistryError('unsupported', refusal)
   const files = byFile(settingsOf(client, 'connect', hasToken)).flatMap(([file, own]): SettingsFile | [] => {

@@ -5,6 +5,6 @@ import { type BuildTool, DURATION_HEADER } from '../../protocol/format/build-too
 export const go: BuildTool = {
   name: 'go',
   entryAt: (path) => (/^[0-9a-f]{64}$/.test(path) ? { key: path } : undefined),
-  keptHeaders: [DURATION_HEADER, 'x-go-output-id'],
+  keptHeaders: [DURATION_HEADER, 'x-go-output-id', 'x-go-time'],
   acceptsRefusedWrites: true,
 }

@@ -3,6 +3,7 @@
  * exception is the guide of a local repository, which has no public modules: its lines keep the proxies that were set before.
  */
 import { shell } from '../../protocol/format/client-guide.js'
+import type { UserMachine } from '../../protocol/format/client-setup.js'
 import {
   type ClientFile,
   type ClientRepository,
@@ -14,7 +15,7 @@ import { command } from '../../protocol/runtime/shell-command.js'
 const ANY_MODULE = { name: 'example.com/your/module', version: 'v1.0.0' }
 const PROXY = 'GOPROXY'
 /** The file that `go env -w` writes. */
-const GO_ENV: ClientFile = {
+export const GO_ENV: ClientFile = {
   syntax: 'ini',
   places: [
     '$GOENV',
@@ -22,6 +23,10 @@ const GO_ENV: ClientFile = {
     { os: 'win32', path: '$APPDATA/go/env' },
     '$XDG_CONFIG_HOME/go/env',
   ],
+}
+
+export function goEnvRefusal({ environment }: UserMachine): string | undefined {
+  return environment.GOENV === 'off' ? 'GOENV=off keeps go from reading its settings' : undefined
 }
 
 export function packageClients(repository: ClientRepository): PackageClient[] {
@@ -56,9 +61,9 @@ export function packageClients(repository: ClientRepository): PackageClient[] {
       connect: {
         programs: ['go'],
         downloadEnding: '.zip',
-        refusal: ({ environment }) => {
+        refusal: (machine) => {
           if (isHttp && !isPublic) return 'The repository is private, and go sends credentials only over https'
-          return environment.GOENV === 'off' ? 'GOENV=off keeps go from reading its settings' : undefined
+          return goEnvRefusal(machine)
         },
         note: `List your own modules in GONOSUMDB.${proxy === base ? '' : ' The output of `go env` will contain your token.'}`,
         sources: async (ask) => (await import('./sources.js')).goSources(ask),

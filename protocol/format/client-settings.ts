@@ -6,6 +6,7 @@ import type {
   ClientRepository,
   ClientSetting,
   ClientUse,
+  ConfiguredClient,
   PackageClient,
   ValueSetting,
 } from './package-client.js'
@@ -18,7 +19,7 @@ export function clientsOf(format: Format, known: KnownOfRepository): PackageClie
   return format.packageClients?.(clientRepository(known)) ?? []
 }
 
-function clientRepository({ token, ...known }: KnownOfRepository): ClientRepository {
+export function clientRepository({ token, ...known }: KnownOfRepository): ClientRepository {
   // A registry takes a token with any user name.
   const { base, platform = 'linux', user = 'token', sendsToken = token !== undefined } = known
   const { host, hostname, protocol } = new URL(base)
@@ -48,7 +49,7 @@ function clientRepository({ token, ...known }: KnownOfRepository): ClientReposit
 /** The repository for questions about a format's clients as such: their names, and the uses that they have. */
 export const ANY_REPOSITORY = { base: 'https://registry.example', key: 'example', isPublic: true, token: TOKEN }
 
-export function settingsOf({ settings = [] }: PackageClient, use: ClientUse, hasToken: boolean): ClientSetting[] {
+export function settingsOf({ settings = [] }: ConfiguredClient, use: ClientUse, hasToken: boolean): ClientSetting[] {
   return settings
     .filter((setting) => setting !== false)
     .filter(({ only, isCredential }) => (only?.includes(use) ?? true) && (hasToken || !isCredential))

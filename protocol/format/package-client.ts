@@ -22,6 +22,11 @@ export interface PackageClient extends Omit<ClientGuide, 'client' | 'configure' 
   connect?: ConnectSupport
 }
 
+/** What the commands need in order to write settings. Build tools, which install nothing, are described by this alone. */
+export interface ConfiguredClient extends Pick<PackageClient, 'settings'> {
+  connect?: Pick<ConnectSupport, 'refusal' | 'note'>
+}
+
 export type ClientUse = 'guide' | 'run' | 'connect'
 export type ClientSetting = ValueSetting | CommandSetting
 

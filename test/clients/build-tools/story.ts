@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { missing } from '../client.js'
+import { itWorksWithBothCommands } from './connecting.js'
 import { buildWith, type CachingTool, inShell, PARTS, type ToolBuild, type ToolOutcome } from './machines.js'
 import { type CacheOffice, cacheOffice } from './office.js'
 
@@ -67,6 +68,8 @@ export function describeBuildTool(title: string, tool: CachingTool, more?: (stor
     })
 
     more?.({ build, office: () => office })
+
+    itWorksWithBothCommands(tool, () => office.fleet.dir)
 
     for (const [node, what] of [
       ['full', 'has no room'],
