@@ -1,9 +1,11 @@
-/** Finds the files that an `ActionResult` of the Remote Execution API names. It reads only the fields of the protocol buffer that lead to them. */
+/** Reads the files that an `ActionResult` of the Remote Execution API names, and how long its action ran. It skips all other fields. */
 
 import { RegistryError } from '../../protocol/runtime/errors.js'
 
 /** Numbers of fields, by message. */
-const RESULT = { files: 2, directories: 3, stdout: 6, stderr: 8 }
+const RESULT = { files: 2, directories: 3, stdout: 6, stderr: 8, metadata: 9 }
+const METADATA = { executionStart: 7, executionEnd: 8 }
+const TIMESTAMP = { seconds: 1, nanos: 2 }
 const OUTPUT = { digest: 2, treeDigest: 3 }
 const TREE = { root: 1, children: 2 }
 const DIRECTORY = { files: 1 }
@@ -23,6 +25,22 @@ export async function* filesOfResult(
         for (const file of fields(directory, DIRECTORY.files)) yield* keysIn(file, OUTPUT.digest)
 }
 
+/** undefined: the result has no times, or is cut short. */
+export function executionMs(result: Uint8Array): number | undefined {
+  try {
+    const [metadata = Buffer.of()] = fields(result, RESULT.metadata)
+    const [start, end] = [METADATA.executionStart, METADATA.executionEnd].map((number) => {
+      const [timestamp] = fields(metadata, number)
+      const values = new Map(timestamp && allFields(timestamp))
+      return Number(values.get(TIMESTAMP.seconds)) * 1000 + Number(values.get(TIMESTAMP.nanos) ?? 0) / 1e6
+    })
+    const ms = Math.round((end ?? 0) - (start ?? 0))
+    return ms >= 0 ? ms : undefined
+  } catch {
+    return undefined
+  }
+}
+
 /** The keys of the files that some fields of the type `Digest` name. */
 function* keysIn(message: Uint8Array, ...numbers: number[]): Generator<string, void> {
   for (const digest of fields(message, ...numbers))
@@ -35,6 +53,11 @@ function* keysIn(message: Uint8Array, ...numbers: number[]): Generator<string, v
 
 /** The values of the fields with these numbers, as far as they are messages or texts. */
 function* fields(message: Uint8Array, ...numbers: number[]): Generator<Uint8Array, void> {
+  for (const [number, value] of allFields(message))
+    if (typeof value !== 'number' && numbers.includes(number)) yield value
+}
+
+function* allFields(message: Uint8Array): Generator<[number: number, value: Uint8Array | number], void> {
   let at = 0
   const varint = (): number => {
     for (let value = 0, shift = 0; shift < 70 && at < message.length; shift += 7) {
@@ -51,7 +74,7 @@ function* fields(message: Uint8Array, ...numbers: number[]): Generator<Uint8Arra
     const length = [0, 8, value, undefined, undefined, 4][type]
     if (number === 0 || length === undefined || at + length > message.length) throw notUnderstood()
     at += length
-    if (type === 2 && numbers.includes(number)) yield message.subarray(at - length, at)
+    yield [number, type === 2 ? message.subarray(at - length, at) : value]
   }
 }
 

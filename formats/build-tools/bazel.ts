@@ -4,7 +4,7 @@
  */
 
 import type { BuildTool } from '../../protocol/format/build-tool.js'
-import { filesOfResult } from './bazel-result.js'
+import { executionMs, filesOfResult } from './bazel-result.js'
 
 const PATH = /^(ac|cas)\/([0-9a-f]{64})$/
 
@@ -14,7 +14,7 @@ export const bazel: BuildTool = {
     const [, folder, digest] = PATH.exec(path) ?? []
     if (digest === undefined) return undefined
     // An action that was run again may have made other files, and those of its former result may be gone.
-    if (folder === 'ac') return { key: path, isReplaceable: true, parts: filesOfResult }
+    if (folder === 'ac') return { key: path, isReplaceable: true, parts: filesOfResult, buildMsIn: executionMs }
     return { key: path, digest, isAuxiliary: true }
   },
 }

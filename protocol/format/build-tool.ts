@@ -33,6 +33,8 @@ export interface ToolEntry {
   isReplaceable?: true
   /** It is no result of its own, so it counts as no hit, miss or write. */
   isAuxiliary?: true
+  /** For a tool that writes into an entry how long it took to build. `beginning`: its first bytes. Never throws. */
+  buildMsIn?(beginning: Uint8Array): number | undefined
   /**
    * Yields the keys of the entries without which this one is useless. `read` gives the bytes of one of them. Throws `invalid` for bytes that
    * it does not understand, and `missing` from `read`.
@@ -40,5 +42,5 @@ export interface ToolEntry {
   parts?(bytes: Uint8Array, read: (key: string) => Promise<Uint8Array>): AsyncIterable<string>
 }
 
-/** A tool that tells how long an entry took to build does so in this header, in milliseconds. */
+/** The milliseconds that an entry took to build are kept under the name of this header, in which some tools send them. */
 export const DURATION_HEADER = 'x-artifact-duration'

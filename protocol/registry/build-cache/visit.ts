@@ -74,21 +74,19 @@ export class CacheVisit {
     // An entry that no longer counts gives up its place here, and one that does is kept for longer.
     ;(await entries.find(cache.key, place))?.touch()
     const writer = writerOf(principal, entries.machine.id)
-    const stated = { cache: cache.key, ...place, writer, after: newestRemoval(cache), headers: keptOf(tool, request) }
-    const headOf = (size: number, digest: string) => {
-      if (entry.digest !== undefined && entry.digest !== digest)
-        throw new RegistryError(
-          'invalid',
-          `The bytes have the SHA-256 ${digest}, which is not the one in their address`,
-        )
-      const head: EntryHead = { ...stated, size, digest, ...(entry.isReplaceable && { revision: nowMs() }) }
-      const text = JSON.stringify(head)
+    const revision = entry.isReplaceable && { revision: nowMs() }
+    const stated = { cache: cache.key, ...place, writer, after: newestRemoval(cache), ...revision }
+    const headers = keptOf(tool, request)
+    const headOf = (size: number, digest: string, beginning: Uint8Array) => {
+      if (entry.digest !== undefined && entry.digest !== digest) throw wrongDigest(digest)
+      const buildMs = entry.buildMsIn?.(beginning)
+      if (buildMs !== undefined) headers[DURATION_HEADER] = String(buildMs)
+      const text = JSON.stringify({ ...stated, size, digest, headers } satisfies EntryHead)
       if (Buffer.byteLength(text) > LONGEST_HEAD) throw new RegistryError('invalid', 'The headers are too long')
       return { text, signature: '' }
     }
     const body = entry.parts ? singleChunk(await understood(entry, request)) : request.body
-    const replaces = entry.isReplaceable === true
-    const isStored = await entries.store.put({ ...stated, body, size: request.length, headOf, replaces })
+    const isStored = await entries.store.put({ ...stated, body, size: request.length, headOf, replaces: !!revision })
     this.#count(entry, isStored ? 'writes' : 'dropped')
     if (isStored && space === PROTECTED_SPACE && !entries.isFiller(cache)) this.#count(entry, 'unshared')
     return isStored
@@ -186,4 +184,8 @@ async function understood(entry: ToolEntry, request: HttpRequest): Promise<Buffe
 async function bytesOf(body: EntryBody | undefined): Promise<Uint8Array> {
   if (!body) throw new RegistryError('missing', 'A part of the entry is gone')
   return body instanceof Uint8Array ? body : collect(body, LARGEST_LIST)
+}
+
+function wrongDigest(digest: string): RegistryError {
+  return new RegistryError('invalid', `The bytes have the SHA-256 ${digest}, which is not the one in their address`)
 }

@@ -2,12 +2,20 @@
 
 import { crc32 } from 'node:zlib'
 import { RegistryError } from '../../runtime/errors.js'
-import { closeFile, closeNow, createFile, openFile, readFully, writeFully } from '../blobs/descriptor.js'
+import { pace } from '../../runtime/reading/pace.js'
+import { BlockingReads } from '../blobs/blocking-reads.js'
+import { closeFile, closeNow, createFile, openFile, readFully, readNow, writeFully } from '../blobs/descriptor.js'
 
-const BLOCK_BYTES = 512 * 1024
+const BLOCK_BYTES = 256 * 1024
+/** The last chunk of a reply is copied before it is sent (http/writer.ts), so it is kept this small. */
+const LAST_BYTES = 1024
+const BEGINNING_BYTES = 2048
+/** Other requests get their turn after this much of a body. */
+const PACED_BYTES = 4 * BLOCK_BYTES
 /** Fresh blocks for a thousand entries a second would keep the collector busy. */
-const SPARE_BLOCKS = 16
+const SPARE_BLOCKS = 64
 const spareBlocks: Buffer[] = []
+const reads = new BlockingReads()
 
 function takeBlock(): Buffer {
   return spareBlocks.pop() ?? Buffer.allocUnsafeSlow(BLOCK_BYTES)
@@ -22,6 +30,7 @@ export class RecordWriter {
   length = 0
   readonly #block = takeBlock()
   #filled = 0
+  #beginning: Buffer | undefined
   #descriptor: number | undefined
   readonly #beforeWriting: (bytes: number) => string
 
@@ -33,6 +42,11 @@ export class RecordWriter {
   /** What has not been flushed. It is valid until `close`. */
   get gathered(): Buffer {
     return this.#block.subarray(0, this.#filled)
+  }
+
+  /** The first bytes of the record. */
+  get beginning(): Uint8Array {
+    return this.#beginning ?? this.gathered
   }
 
   async add(chunk: Uint8Array): Promise<void> {
@@ -48,6 +62,7 @@ export class RecordWriter {
 
   async flush(): Promise<void> {
     const path = this.#beforeWriting(this.#filled)
+    this.#beginning ??= Buffer.from(this.#block.subarray(0, BEGINNING_BYTES))
     this.#descriptor ??= await createFile(path)
     if (this.#descriptor === undefined) throw new RegistryError('unavailable', 'The name of a new file was taken')
     await writeFully(this.#descriptor, this.gathered, this.length - this.#filled)
@@ -71,10 +86,13 @@ export async function* largeBody(path: string, size: number, bodyCrc: number): A
   try {
     for (let at = 0, crc = 0; at < size; at += BLOCK_BYTES) {
       const chunk = block.subarray(0, size - at)
-      const isWhole = (await readFully(descriptor, chunk, at)) === chunk.length
+      const isRead = reads.run(() => readNow(descriptor, at, chunk.length, chunk))
+      if (!isRead && (await readFully(descriptor, chunk, at)) < chunk.length) throw damaged()
       crc = crc32(chunk, crc)
-      if (!isWhole || (at + chunk.length === size && crc !== bodyCrc)) throw damaged()
-      yield chunk
+      if (at + chunk.length < size) yield chunk
+      else if (crc !== bodyCrc) throw damaged()
+      else yield* [chunk.subarray(0, -LAST_BYTES), chunk.subarray(-LAST_BYTES)].filter(({ length }) => length > 0)
+      if (at % PACED_BYTES === 0 && at > 0) await pace.rest()
     }
     // After an early end, the connection may still hold the block.
     returnBlock(block)

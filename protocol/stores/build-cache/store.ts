@@ -36,8 +36,8 @@ export interface ArrivingEntry extends EntryPlace {
   body: AsyncIterable<Uint8Array>
   /** The size, if it is known beforehand. */
   size: number | undefined
-  /** Returns the head once the body is known, or throws to refuse it. */
-  headOf(size: number, digest: string): SignedJson
+  /** Returns the head once the body is known, or throws to refuse it. `beginning`: the first block of the body, or a part of it. */
+  headOf(size: number, digest: string, beginning: Uint8Array): SignedJson
   /** Otherwise an entry that is in the same place stays. */
   replaces: boolean
 }
@@ -144,7 +144,7 @@ export class CacheStore {
         isKept = this.#gaveUp(error)
       })
     }
-    return isKept ? encodeEnding(entry.headOf(writer.length, digest.digest('hex')), crc) : undefined
+    return isKept ? encodeEnding(entry.headOf(writer.length, digest.digest('hex'), writer.beginning), crc) : undefined
   }
 
   /** `takesPlace` is asked when the record is on the disk, and must clear the place of the entry if it returns true. */

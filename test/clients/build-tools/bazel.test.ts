@@ -42,6 +42,7 @@ const bazel: CachingTool = {
   outputs: PARTS.flatMap((part) => [`bazel-bin/${part}.txt`, `bazel-bin/${part}-files/deep/file`]),
   hits: (output) => Number(/(\d+) remote cache hit/.exec(output)?.[1] ?? 0),
   complaint: /Remote Cache/,
+  tellsTime: true,
   async prepare(home) {
     // The helpers of conda's build find their libraries only if they are unpacked below its prefix.
     const unpacked = join(await realpath(BAZEL.command?.[0] ?? ''), '../../share/bazel')

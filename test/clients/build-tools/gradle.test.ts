@@ -22,6 +22,7 @@ const gradle: CachingTool = {
   outputs: PARTS.map((part) => `${part}/build/classes/java/main/Part.class`),
   hits: (output) => output.match(/:compileJava FROM-CACHE/g)?.length ?? 0,
   complaint: /Could not (load|store)|build cache was disabled/,
+  tellsTime: true,
   // All builds share one daemon, since a new one needs several times as long. Each home has its own local cache.
   prepare: async (home, shared) => ({
     GRADLE_USER_HOME: join(home, 'gradle'),

@@ -22,6 +22,8 @@ export interface CachingTool {
   hits(output: string): number
   /** What the tool prints when the cache troubles it. */
   complaint: RegExp
+  /** Its entries say how long they took to build. */
+  tellsTime?: true
   /** Prepares a new home, and returns the variables that keep the tool on this machine. `shared` is the same folder for all builds. */
   prepare?(home: string, shared: string): Promise<Record<string, string>>
   /** A line that stops what the builds have left running. */

@@ -51,6 +51,9 @@ export function describeBuildTool(title: string, tool: CachingTool, more?: (stor
       const second = await build()
       assertQuiet(second, ALL)
       assert.deepEqual(await second.outputs(), await first.outputs())
+      const metrics = await (await fetch(`${office.urls.second}/metrics`)).text()
+      const savedSeconds = Number(/^cairn_build_cache_saved_seconds_total\S* (\S+)$/m.exec(metrics)?.[1])
+      assert.equal(savedSeconds > 0, tool.tellsTime === true, `${savedSeconds} s were saved`)
     })
 
     it("a person's change is built without a warning, the rest are still hits, and nothing is stored", async () => {

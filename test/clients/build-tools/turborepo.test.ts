@@ -24,6 +24,7 @@ const turborepo: CachingTool = {
   outputs: PARTS.map((part) => `${part}/dist/text`),
   hits: (output) => Number(/Cached: +(\d+) cached/.exec(output)?.[1]),
   complaint: /WARNING.*cach/i,
+  tellsTime: true,
   prepare: async (home) => {
     // Turborepo does not pass the variables of npm on to its tasks.
     await writeFile(join(home, '.npmrc'), 'update-notifier=false\noffline=true\n')
