@@ -51,7 +51,11 @@ describe('entries from other machines', () => {
     }
     const primaryKeys = () => [rawPublicKey(keysOf('primary').publicKey)]
     const machine = { id: 'temporary', key: () => keysOf('temporary').privateKey, primaryKeys }
-    entries = new CacheEntries(new CacheStore(folder, 2 ** 24), { access } as Pick<Metadata, 'access'>, machine)
+    entries = new CacheEntries(
+      new CacheStore(folder, 2 ** 24),
+      { access, head: { epoch: 2, number: 0 } } as Pick<Metadata, 'access' | 'head'>,
+      machine,
+    )
   })
   after(async () => {
     await entries.store.shelves.close()
@@ -64,7 +68,7 @@ describe('entries from other machines', () => {
     { signer = node, body = 'built', ...changed }: Partial<EntryHead> & { signer?: Machine; body?: string } = {},
   ) {
     const place = { space: changed.space ?? 'protected', name: `gradle/${names++}` }
-    const stated = { cache: 'app', size: 5, digest: sha256('built'), after: 'now', headers: {} }
+    const stated = { cache: 'app', size: 5, digest: sha256('built'), after: 'now', epoch: 2, headers: {} }
     const head: EntryHead = { ...stated, ...place, writer: writerAt(node), ...changed }
     const bytes = Buffer.concat([
       encodeSignedHead(signed(ENTRY_CONTEXT, head, keysOf(signer).privateKey)),
@@ -95,7 +99,8 @@ describe('entries from other machines', () => {
     assert.equal(await isAccepted('primary', { signer: 'filler' }), false)
   })
 
-  it('are dropped if they are from an earlier cache with the same key', async () => {
+  it('are dropped if they are from an earlier cache with the same key, or from before a restore', async () => {
+    assert.equal(await isAccepted('filler', { epoch: 1 }), false)
     assert.equal(await isAccepted('filler', { after: 'earlier' }), false)
   })
 

@@ -44,7 +44,17 @@ describe('the store of build caches', () => {
       size: undefined,
       body: Buffer.isBuffer(body) ? singleChunk(body) : body,
       headOf: (size, digest) => {
-        const head: EntryHead = { cache: 'app', space, name, size, digest, writer: WRITER, after: '', headers: {} }
+        const head: EntryHead = {
+          cache: 'app',
+          space,
+          name,
+          size,
+          digest,
+          writer: WRITER,
+          after: '',
+          epoch: 1,
+          headers: {},
+        }
         return { text: JSON.stringify(head), signature: '' }
       },
     })

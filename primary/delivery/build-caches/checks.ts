@@ -3,20 +3,18 @@
 import { PRIMARY_MACHINE } from '../../../protocol/contract/records/build-cache.js'
 import { type Diagnosis, orOk, warning } from '../../../protocol/process/doctor/examine.js'
 import { cacheProblems } from '../../../protocol/registry/build-cache/observation.js'
-import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
+import { type CacheReadParts, settingWarnings } from '../../../protocol/rest/resources/cache-reads.js'
 import type { CacheReports } from './reports.js'
 
-export function checkCaches(metadata: Pick<Metadata, 'access' | 'accessAll'>, reports: CacheReports): Diagnosis[] {
+export function checkCaches(parts: CacheReadParts & { cacheReports: CacheReports }): Diagnosis[] {
+  const { metadata, cacheReports: reports } = parts
   const caches = metadata.accessAll('buildCache')
   if (caches.length === 0) return []
-  const unwritten = caches
-    .filter(({ sources, accounts }) => sources.length + accounts.length === 0)
-    .map(({ key }) =>
-      warning(
-        `Nobody can write the protected space of the build cache ${key}, so people get no hits`,
-        `Name its source repository with: cairn cache update ${key} --source URL`,
-      ),
-    )
+  const unwritten = caches.flatMap((cache) =>
+    settingWarnings(parts, cache).map((sentence) =>
+      warning(sentence.replace(/\.$/, ''), 'Change the cache or its grants', `/admin/caches/${cache.key}`),
+    ),
+  )
   const all = reports.all()
   const ofMachines = all.flatMap((report) => {
     const { machine, name } = report

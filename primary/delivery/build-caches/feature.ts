@@ -8,6 +8,7 @@ import { CacheAnswers } from '../../../protocol/registry/build-cache/answers.js'
 import { CacheKeeper } from '../../../protocol/registry/build-cache/keeper.js'
 import { observeCaches } from '../../../protocol/registry/build-cache/observation.js'
 import type { Registry } from '../../../protocol/registry/serving/registry.js'
+import type { Metadata } from '../../../protocol/stores/metadata/metadata.js'
 import type { MetadataState } from '../../../protocol/stores/metadata/state.js'
 import type { SigningKeys } from '../../database/log/signing.js'
 import { feature, type ProcessParts } from '../../feature.js'
@@ -19,6 +20,7 @@ import { CacheReports } from './reports.js'
 
 interface BuildCachesNeeds extends ProcessParts {
   storage: { state: MetadataState; signing: SigningKeys }
+  metadata: Metadata
   gate: Gate
   registry: Registry
   fleetPort: Fleet
@@ -50,7 +52,7 @@ function open({ settings, storage, gate, registry, fleetPort, life, log, nowMs }
 export const buildCachesFeature = feature({
   open,
   observe: ({ cacheKeeper }, metrics) => observeCaches(cacheKeeper, metrics),
-  checks: ({ storage, cacheReports }) => ({ 'build caches': () => checkCaches(storage.state, cacheReports) }),
+  checks: (parts) => ({ 'build caches': () => checkCaches(parts) }),
   endpoints: [cacheEndpoints],
   configuration: () => import('./configuration.js'),
 })

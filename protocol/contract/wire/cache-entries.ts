@@ -35,6 +35,8 @@ export const entryHeadSchema = placeSchema.extend({
   writer: z.object({ account: z.string(), token: z.string(), job: z.string(), node: z.string() }),
   /** The newest removal that was known when the entry was written (records/build-cache.ts). */
   after: z.string().max(64),
+  /** The epoch of the log at that time. A restored primary may have forgotten removals, so entries of other epochs do not count. */
+  epoch: z.int(),
   /** Set if the tool writes this key again with other bytes. The entry with the higher number wins. It is the time of the write. */
   revision: z.number().optional(),
   /** The headers that the tool has sent with the entry, and expects back. */

@@ -73,8 +73,12 @@ export class CacheAnswers {
   }
 
   async #describe(request: HttpRequest, key: string): Promise<Reply> {
-    const { reads, writes, reason } = (await this.#identify(request, key)).spaces
-    if (this.#parts.keeper.budget === 0) throw new RegistryError('unavailable', 'This machine keeps no build caches')
+    const { keeper } = this.#parts
+    const { cache, spaces } = await this.#identify(request, key)
+    if (keeper.budget === 0) throw new RegistryError('unavailable', 'This machine keeps no build caches')
+    const { reads, writes } = spaces
+    const isUnshared = writes === PROTECTED_SPACE && !(await keeper.opened()).entries.isFiller(cache)
+    const reason = spaces.reason + (isUnshared ? ' This node is no filler, so the entries stay here.' : '')
     return json({ key, reads: reads.map(shown), writes: writes ? shown(writes) : null, reason }, 200, UNKEPT)
   }
 

@@ -35,12 +35,16 @@ const PAGE_BYTES = 32 * 1024 * 1024
 export class CacheEntries {
   readonly store: CacheStore
   readonly machine: CacheMachine
-  readonly #metadata: Pick<Metadata, 'access'>
+  readonly #metadata: Pick<Metadata, 'access' | 'head'>
 
-  constructor(store: CacheStore, metadata: Pick<Metadata, 'access'>, machine: CacheMachine) {
+  constructor(store: CacheStore, metadata: Pick<Metadata, 'access' | 'head'>, machine: CacheMachine) {
     this.store = store
     this.#metadata = metadata
     this.machine = machine
+  }
+
+  get epoch(): number {
+    return this.#metadata.head.epoch
   }
 
   async find(cache: string, place: EntryPlace): Promise<StoredEntry | undefined> {
@@ -56,8 +60,8 @@ export class CacheEntries {
   /** Whether a machine accepts the entry from another one, if it is signed. The nodes of jobs are not believed: their job may be anybody's. */
   isShared(head: EntryHead): boolean {
     const { node } = head.writer
-    const cache = this.#metadata.access('buildCache', head.cache)
-    if (!cache || isRemovedFrom(cache, head.writer, head.after)) return false
+    const cache = this.#cacheOf(head)
+    if (!cache) return false
     const record = this.#metadata.access('node', node)
     const isMember = node === PRIMARY_MACHINE || (record !== undefined && !record.revoked && !record.ephemeral)
     return isMember && (head.space !== PROTECTED_SPACE || this.isFiller(cache, node))
@@ -128,9 +132,13 @@ export class CacheEntries {
 
   /** A machine's own clients also get the protected entries that it has accepted without being a filler. They trust that machine anyway. */
   #counts(head: EntryHead): boolean {
-    if (head.writer.node !== this.machine.id) return this.isShared(head)
+    return head.writer.node === this.machine.id ? this.#cacheOf(head) !== undefined : this.isShared(head)
+  }
+
+  /** undefined: the entry has been removed from its cache, or with it. */
+  #cacheOf(head: EntryHead): BuildCacheRecord | undefined {
     const cache = this.#metadata.access('buildCache', head.cache)
-    return cache !== undefined && !isRemovedFrom(cache, head.writer, head.after)
+    return cache && head.epoch === this.epoch && !isRemovedFrom(cache, head.writer, head.after) ? cache : undefined
   }
 
   #isAuthentic({ head, signed }: TravellingEntry): boolean {

@@ -20,7 +20,7 @@ import { CacheTally, dailyCountsSchema } from './tally.js'
 
 export interface CacheKeeperParts {
   settings: Pick<PartSettings, 'data' | 'buildCacheBytes'>
-  metadata: Pick<MetadataState, 'access' | 'accessAll' | 'onChange' | 'onReplaced'>
+  metadata: Pick<MetadataState, 'access' | 'accessAll' | 'head' | 'onChange' | 'onReplaced'>
   machine: CacheMachine
   life: Lifetime
   nowMs: () => number
@@ -143,8 +143,9 @@ export class CacheKeeper {
 
   /** Changes whenever entries may have ceased to count. */
   #rulesOf(cache: BuildCacheRecord): string {
-    const removedNodes = this.#parts.metadata.accessAll('node').filter(({ revoked }) => revoked).length
-    return `${newestRemoval(cache)} ${removedNodes}`
+    const { metadata } = this.#parts
+    const removedNodes = metadata.accessAll('node').filter(({ revoked }) => revoked).length
+    return `${metadata.head.epoch} ${newestRemoval(cache)} ${removedNodes}`
   }
 
   async #save(): Promise<void> {

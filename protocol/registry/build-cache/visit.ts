@@ -75,7 +75,14 @@ export class CacheVisit {
     ;(await entries.find(cache.key, place))?.touch()
     const writer = writerOf(principal, entries.machine.id)
     const revision = entry.isReplaceable && { revision: nowMs() }
-    const stated = { cache: cache.key, ...place, writer, after: newestRemoval(cache), ...revision }
+    const stated = {
+      cache: cache.key,
+      ...place,
+      writer,
+      after: newestRemoval(cache),
+      epoch: entries.epoch,
+      ...revision,
+    }
     const headers = keptOf(tool, request)
     const headOf = (size: number, digest: string, beginning: Uint8Array) => {
       if (entry.digest !== undefined && entry.digest !== digest) throw wrongDigest(digest)
