@@ -13,6 +13,7 @@ import { ownerOf as ownerOfPostgres, readPostmaster } from '../primary/database/
 import { commandLine, isAlive } from '../primary/database/postgres/process.js'
 import type { PrimarySettings } from '../protocol/process/settings.js'
 import { RegistryError } from '../protocol/runtime/errors.js'
+import { TEMPORARY_LOCK } from './ephemeral.js'
 
 export type PartName = 'primary' | 'node'
 
@@ -28,7 +29,7 @@ const RESTORE = 'restore'
 const PROGRAM = /\bcairn(\.js)?\b|\bstart\.mjs\b/
 const LOCK_FOLDER = 'lock'
 /** Files that systems create in an empty volume, and those that come before the file `version`. */
-const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER]
+const IGNORED = ['lost+found', '.DS_Store', 'version.new', LOCK_FOLDER, TEMPORARY_LOCK]
 /** Every running primary and node has this LevelDB open: also one of an earlier version, and one whose folder `lock` was removed. */
 const CATALOGUE = 'catalogue'
 const STORE = 'store'

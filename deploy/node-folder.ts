@@ -5,16 +5,15 @@
 import { existsSync } from 'node:fs'
 import { lstat, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { TEMPORARY_PREFIX, withTemporaryFolder } from './ephemeral.js'
+import { TEMPORARY_LOCK, TEMPORARY_PREFIX, withTemporaryFolder } from './ephemeral.js'
 import { lockFolder } from './folder-lock.js'
 
-const LOCK = 'in-use'
 /** LevelDB writes this file once it has the lock. A folder without it may be new, or belong to a release that takes no lock. */
 const ONCE_LOCKED = 'CURRENT'
 
 export function withNodeFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
   return withTemporaryFolder(async (folder) => {
-    const lock = await lockFolder(folder, LOCK).catch(() => undefined)
+    const lock = await lockFolder(folder, TEMPORARY_LOCK).catch(() => undefined)
     const tidying = removeAbandoned(dirname(folder))
     try {
       return await use(folder)
@@ -34,8 +33,8 @@ async function removeAbandoned(parent: string): Promise<void> {
 async function removeIfAbandoned(folder: string): Promise<void> {
   const found = await lstat(folder)
   const isOwn = found.isDirectory() && found.uid === (process.getuid?.() ?? found.uid)
-  if (!isOwn || !existsSync(join(folder, LOCK, ONCE_LOCKED))) return
-  const lock = await lockFolder(folder, LOCK)
+  if (!isOwn || !existsSync(join(folder, TEMPORARY_LOCK, ONCE_LOCKED))) return
+  const lock = await lockFolder(folder, TEMPORARY_LOCK)
   if (!lock) return
   await lock.release()
   await rm(folder, { recursive: true, force: true })

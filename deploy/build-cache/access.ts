@@ -9,15 +9,18 @@ export interface GrantedCacheAccess {
   /** null: the caller only reads. */
   writes: 'protected' | 'own' | null
   reason: string
+  /** For a caller that writes the protected space: the ids of the nodes that may fill it. */
+  fillers?: string[]
 }
 
 export const MAX_ACCESS_BYTES = 64 * 1024
 const DEADLINE_MS = 5_000
 
 export function accessIn(text: string): GrantedCacheAccess | undefined {
-  const { writes, reason } = record(jsonIn(text))
+  const { writes, reason, fillers } = record(jsonIn(text))
   const isKnown = writes === 'protected' || writes === 'own' || writes === null
-  return isKnown && typeof reason === 'string' ? { writes, reason: printable(reason) } : undefined
+  if (!isKnown || typeof reason !== 'string') return undefined
+  return { writes, reason: printable(reason), ...(Array.isArray(fillers) && { fillers: fillers.map(String) }) }
 }
 
 /** Throws a `RegistryError` if the machine does not serve the cache to this client. */

@@ -30,6 +30,8 @@ export interface CachedJob {
   url: string
   /** The address in CAIRN_URL, if that is set. */
   registry: string | undefined
+  /** The job's own site, whose nodes are preferred. */
+  site?: string | undefined
   token: string | undefined
   folder: string
   /** What the command gets besides, since some variables are lists. */
@@ -62,7 +64,7 @@ export async function openJobCache(job: CachedJob, terminal: Terminal): Promise<
 }
 
 async function nearestCache(
-  { url, registry, key, token }: CachedJob & { token: string },
+  { url, registry, site, key, token }: CachedJob & { token: string },
   say: (sentence: string) => void,
 ): Promise<RelayedCache | undefined> {
   const { fleet = '' } = await new Client({ url, token }).health()
@@ -76,26 +78,38 @@ async function nearestCache(
   const primaries = machines.find(({ is_primary }) => is_primary)?.urls ?? []
   let access: GrantedCacheAccess | undefined
   let refusal: RegistryError | undefined
-  const tryOut = (address: string): Promise<string | undefined> => {
-    const client = new Client({ url: address, token })
-    return tryRepositories(client, [], undefined, async () => {
-      access = await cacheAccess(client, key).catch((error: RegistryError) => {
-        if (primaries.includes(address) && ['missing', 'forbidden'].includes(error.kind)) refusal = error
-        throw error
-      })
+  const ask = async (address: string): Promise<void> => {
+    access = await cacheAccess(new Client({ url: address, token }), key).catch((error: RegistryError) => {
+      if (primaries.includes(address) && ['missing', 'forbidden'].includes(error.kind)) refusal = error
+      throw error
     })
   }
-  try {
-    const { chosen } = await nearest({
-      ...{ registry: primaries[0] ?? url, fleet, machines, repositories: [], tryOut, isAway: true },
+  // These addresses get the token anyway. Their reply says which other ones may.
+  for (const address of [url, registry ?? [], primaries].flat()) if (!access) await ask(address).catch(() => undefined)
+  if (refusal) throw refusal
+  const candidates = access ? trustedAmong(machines, access.fillers) : []
+  const choose = (among: FleetMachine[]) =>
+    nearest({
+      ...{ registry: primaries[0] ?? url, fleet, machines: among, repositories: [], isAway: true },
+      tryOut: (address) => tryRepositories(new Client({ url: address, token }), [], undefined, () => ask(address)),
       probe: (address, timeoutMs) => probe(address, timeoutMs, fastestOf),
     })
+  try {
+    const ofSite = candidates.filter((machine) => machine.site === site)
+    const { chosen } = await choose(ofSite).catch(() => choose(candidates))
     return access && { url: chosen.url, key, token, access }
   } catch (error) {
     if (refusal || !(error instanceof RegistryError)) throw refusal ?? error
     say(`The build goes on without the cache ${key}. ${error.message}`)
     return undefined
   }
+}
+
+/** Another node could invent entries for the protected branch. It could also answer at an address that it shares with a filler. */
+function trustedAmong(machines: FleetMachine[], fillers: readonly string[] | undefined): FleetMachine[] {
+  const others = machines.filter(({ id }) => id !== null && fillers?.includes(id) === false)
+  const isOwn = (url: string) => others.every(({ urls }) => !urls.includes(url))
+  return machines.map((one) => ({ ...one, urls: one.urls.filter(isOwn) })).filter(({ urls }) => urls.length > 0)
 }
 
 /** Writes the files that a tool reads only from the user's home. They are the same for all jobs, which may be reading them. */

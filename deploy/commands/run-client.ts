@@ -109,7 +109,10 @@ async function runBeside(
       const { openJobCache } = await import('../build-cache/job-cache.js')
       const inherited = { ...terminal.environment, ...variables }
       const registry = client.origins.url.source === 'default' ? undefined : home
-      jobCache = await openJobCache({ key: cache, url: node.url, registry, token, folder, inherited }, terminal)
+      jobCache = await openJobCache(
+        { key: cache, url: node.url, registry, site: values.site, token, folder, inherited },
+        terminal,
+      )
     }
     const startedAt = new Date()
     const exitCode = await exitCodeOf(

@@ -51,7 +51,8 @@ export function assign(
     if (preset !== undefined) continue
     const own = offered.filter(({ format }) => format === client.format)
     const repository = preferredRepository(own, named)
-    if (!repository) notes.push(`${client.name} is left alone. You may see no ${client.format} repository.`)
+    if (!repository)
+      notes.push(`${client.name} gets no packages from Cairn, since you can read no ${client.format} repository.`)
     else if (repository.repo_type === 'local' && !named.includes(repository.key) && !client.setup.keepsOtherSources)
       notes.push(
         `${client.name} is left alone. It would find no public packages in ${repository.key}; --repository ${repository.key} accepts that.`,

@@ -4,7 +4,9 @@
  */
 
 import type { BuildTool } from '../../protocol/format/build-tool.js'
-import { executionMs, filesOfResult } from './bazel-result.js'
+import { empty } from '../../protocol/http/reply.js'
+import { isRead } from '../../protocol/http/request.js'
+import { EMPTY_FILE, executionMs, filesOfResult } from './bazel-result.js'
 
 const PATH = /^(ac|cas)\/([0-9a-f]{64})$/
 
@@ -17,4 +19,5 @@ export const bazel: BuildTool = {
     if (folder === 'ac') return { key: path, isReplaceable: true, parts: filesOfResult, buildMsIn: executionMs }
     return { key: path, digest, isAuxiliary: true }
   },
+  fixedReply: (request, path) => (path === EMPTY_FILE && isRead(request) ? empty(200) : undefined),
 }

@@ -8,7 +8,8 @@ const METADATA_BYTES = 1024
 
 export const gradle: BuildTool = {
   name: 'gradle',
-  entryAt: (path) => (/^[0-9a-f]{32,128}$/.test(path) ? { key: path, buildMsIn: executionMs } : undefined),
+  entryAt: (path) =>
+    /^[0-9a-f]{32,128}$/.test(path) ? { key: path, isNeverEmpty: true, buildMsIn: executionMs } : undefined,
 }
 
 /** An entry is a gzipped tar archive, whose first file lists properties of the task. */

@@ -6,7 +6,7 @@ export const nx: BuildTool = {
   name: 'nx',
   entryAt(path) {
     const key = /^v1\/cache\/(\w{1,128})$/.exec(path)?.[1]
-    return key === undefined ? undefined : { key }
+    return key === undefined ? undefined : { key, isNeverEmpty: true }
   },
   failsOnRefusal: true,
 }

@@ -2,7 +2,6 @@
 
 import { BUILD_TOOLS } from '../../formats/build-tools/tools.js'
 import type { BuildCacheRecord } from '../../protocol/contract/records/build-cache.js'
-import type { HttpRequest } from '../../protocol/http/request.js'
 import { errorFields } from '../../protocol/process/observe/log.js'
 import { cacheAsRepository } from '../../protocol/registry/access/cache-rights.js'
 import { isWithinLimits } from '../../protocol/registry/access/rule.js'
@@ -15,11 +14,12 @@ import type { NodeAccessParts } from '../access/feature.js'
 import { type NodeProcessParts, nodeFeature } from '../feature.js'
 import type { LinkParts } from '../link/feature.js'
 import type { MeshParts } from '../mesh/feature.js'
-import { type RecordGaps, RIGHTS_ONLY } from '../outdated/gaps.js'
+import type { RecordGaps } from '../outdated/gaps.js'
 import type { OutdatedGuard } from '../outdated/guard.js'
 import type { ReplicaParts } from '../replica/feature.js'
 import { CacheOffices } from './offices.js'
 import { CacheSite } from './site.js'
+import { NewsWait } from './waiting.js'
 
 interface BuildCacheNeeds extends NodeProcessParts, LinkParts, ReplicaParts, MeshParts, NodeAccessParts {
   cache: Cache
@@ -27,9 +27,6 @@ interface BuildCacheNeeds extends NodeProcessParts, LinkParts, ReplicaParts, Mes
   guard: OutdatedGuard
   registry: Registry
 }
-
-/** After a request has waited in vain for the node to catch up, the others of this time do not wait. */
-const FUTILE_MS = 30_000
 
 export const buildCacheFeature = nodeFeature({
   open: openBuildCaches,
@@ -59,6 +56,7 @@ function openBuildCaches(parts: BuildCacheNeeds) {
   const offices = new CacheOffices({
     link,
     limits,
+    packages: parts.primaryBytes,
     caches: () => state.accessAll('buildCache').filter(isCurrent),
     logNumber: () => state.head.number,
     report: () => keeper.report(),
@@ -92,6 +90,7 @@ function openBuildCaches(parts: BuildCacheNeeds) {
     use: offices,
     ending: life.ending,
   })
+  const news = new NewsWait(parts)
   const answers = new CacheAnswers({
     metadata: state,
     gate,
@@ -100,21 +99,8 @@ function openBuildCaches(parts: BuildCacheNeeds) {
     keeper,
     neighbours: site,
     isForRepository: (request) => registry.formatAt(request) !== undefined,
-    requireCurrent: briefWait(parts),
+    requireCurrent: (request) => news.before(request),
     holds,
   })
   return { cacheKeeper: keeper, cacheOffices: offices, cacheAnswers: answers }
-}
-
-/** A build sends thousands of requests, so it must not wait for a lasting gap with each of them. */
-function briefWait({ gaps, guard }: BuildCacheNeeds): (request: HttpRequest) => Promise<void> | undefined {
-  let futileUntilMs = 0
-  return (request) => {
-    if (!gaps.isInLog) return undefined
-    if (performance.now() < futileUntilMs) guard.refuse(RIGHTS_ONLY)
-    return guard.require(RIGHTS_ONLY, request.signal).catch((error: unknown) => {
-      if (!request.signal.aborted) futileUntilMs = performance.now() + FUTILE_MS
-      throw error
-    })
-  }
 }

@@ -37,7 +37,7 @@ interface WaitingQuestion extends EntryQuestion {
 /** Half of what the peer tolerates (mesh/connections/reputation.ts). */
 const REQUESTS_PER_SECOND = 1500
 const ANSWER_MS = 2_000
-const FETCH_IDLE_MS = 10_000
+const FETCH_IDLE_MS = 4_000
 const MOST_ANSWER_BYTES = MOST_NAMED * (LONGEST_HEAD + 100)
 
 export class Neighbour {

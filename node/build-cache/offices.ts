@@ -17,9 +17,11 @@ import {
 import type { CacheEntries } from '../../protocol/registry/build-cache/entries.js'
 import type { OpenCaches } from '../../protocol/registry/build-cache/keeper.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
+import { pause, wallClock } from '../../protocol/runtime/clock.js'
 import { deadline } from '../../protocol/runtime/deadline.js'
 import { Periodic } from '../../protocol/runtime/periodic.js'
 import { KeptNotes } from '../../protocol/stores/build-cache/kept-notes.js'
+import type { LinkBytes } from '../link/bytes.js'
 import { type LinkReply, limited, type PrimaryLink, refusal } from '../link/link.js'
 import type { BandwidthLimits } from '../mesh/bandwidth-limits.js'
 import { PRIMARY } from '../mesh/fetching/request-plan.js'
@@ -29,6 +31,8 @@ import { paced } from './paced.js'
 export interface CacheOfficesParts {
   link: Pick<PrimaryLink, 'reachable' | 'json' | 'request'>
   limits: BandwidthLimits
+  /** The files of packages that come over the same line. */
+  packages: Pick<LinkBytes, 'idleMs'>
   /** The caches that this node may hold. It is empty while the node's records may be outdated. */
   caches: () => BuildCacheRecord[]
   /** The number of the newest change that this node has applied. */
@@ -50,6 +54,8 @@ const DAY_MS = 86_400_000
 /** A site that has not read from a cache for this many days gets no more of its entries. */
 const FOLLOWED_DAYS = 14
 const [LOOK_MS, QUIET_REPORT_MS, RETRY_MS, ANSWER_MS] = [500, 60_000, 10_000, 120_000]
+/** Somebody waits for a package, and nobody for an entry. So each chunk of entries pauses this long while packages arrive. */
+const GIVE_WAY_MS = 2_000
 
 export class CacheOffices {
   /** Bytes of entries since the start. */
@@ -109,6 +115,8 @@ export class CacheOffices {
     const { link, caches, ending, onError } = this.#parts
     let pauseMs = LOOK_MS
     const run = async () => {
+      // A primary that has restarted has forgotten the last report.
+      if (!link.reachable) this.#reported.text = ''
       const held = link.reachable ? caches() : []
       pauseMs = held.length > 0 && (await step(held)) ? 0 : LOOK_MS
     }
@@ -191,10 +199,11 @@ export class CacheOffices {
   }
 
   #paced(chunks: AsyncIterable<Uint8Array>, way: 'sent' | 'received'): AsyncIterable<Uint8Array> {
-    const { limits, ending } = this.#parts
-    return paced(chunks, (bytes) => {
+    const { limits, packages, ending } = this.#parts
+    return paced(chunks, async (bytes) => {
       this.traffic[way] += bytes
-      return limits[way === 'sent' ? 'upload' : 'download'](PRIMARY, bytes, ending)
+      if (way === 'received' && packages.idleMs < GIVE_WAY_MS) await pause(wallClock, GIVE_WAY_MS, ending)
+      await limits[way === 'sent' ? 'upload' : 'download'](PRIMARY, bytes, ending)
     })
   }
 

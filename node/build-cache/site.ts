@@ -12,7 +12,7 @@ import {
 } from '../../protocol/contract/wire/cache-entries.js'
 import { validate } from '../../protocol/http/body.js'
 import type { CacheEntries } from '../../protocol/registry/build-cache/entries.js'
-import type { CacheNeighbours } from '../../protocol/registry/build-cache/visit.js'
+import type { CacheNeighbours, NearEntry } from '../../protocol/registry/build-cache/visit.js'
 import { copiedChunks } from '../../protocol/runtime/chunks.js'
 import { RegistryError } from '../../protocol/runtime/errors.js'
 import { hash32 } from '../../protocol/runtime/hash32.js'
@@ -57,15 +57,17 @@ export class CacheSite implements CacheNeighbours {
     this.#parts.use.note(cache)
   }
 
-  async find(cache: string, places: readonly EntryPlace[]): ReturnType<CacheNeighbours['find']> {
+  async find(cache: string, places: readonly EntryPlace[]): Promise<NearEntry | undefined> {
     const neighbours = this.#around(cache)
     if (neighbours.length === 0) return undefined
     const entries = await this.#parts.entries()
     return new Promise((resolve) => {
       const asked = neighbours.map(async (neighbour) => {
         const heads = await neighbour.find({ cache, places: [...places], isUse: true })
-        const head = heads.find((one) => one && entries.isShared(one) && entries.store.hasRoomFor(one.size))
-        if (head) resolve({ head, fetch: () => this.#fetch(entries, neighbour, head) })
+        const head = heads.find((one) => one && entries.isShared(one))
+        if (!head) return
+        const stream = () => entries.passOn(this.#download(neighbour, head), head)
+        resolve({ head, stream, copy: () => this.#copy(entries, neighbour, head) })
       })
       void Promise.all(asked).then(() => resolve(undefined))
     })
@@ -102,14 +104,15 @@ export class CacheSite implements CacheNeighbours {
     })
   }
 
-  /** An entry that does not arrive is a miss. */
-  #fetch(entries: CacheEntries, neighbour: Neighbour, head: EntryHead): Promise<void> {
+  #download(neighbour: Neighbour, head: EntryHead): AsyncIterable<Uint8Array> {
     const { limits, ending } = this.#parts
+    return paced(neighbour.fetch(head), (bytes) => limits.download(neighbour.peer, bytes, ending))
+  }
+
+  /** An entry that does not arrive is a miss. */
+  #copy(entries: CacheEntries, neighbour: Neighbour, head: EntryHead): Promise<void> {
     const id = ({ cache, space, name }: EntryHead) => `${cache} ${space} ${name}`
-    const copy = () => {
-      const stream = paced(neighbour.fetch(head), (bytes) => limits.download(neighbour.peer, bytes, ending))
-      return entries.receive(stream, (sent) => id(sent) === id(head))
-    }
+    const copy = () => entries.receive(this.#download(neighbour, head), (sent) => id(sent) === id(head))
     const fetching =
       this.#fetching.get(id(head)) ??
       this.#fetches

@@ -38,6 +38,11 @@ export class LinkBytes {
     return Math.min(this.#link.quietMs, performance.now() - this.#receivedMs)
   }
 
+  /** Milliseconds since bytes of a blob last arrived. */
+  get idleMs(): number {
+    return performance.now() - this.#receivedMs
+  }
+
   /** Blob bytes received since the start. */
   get received(): number {
     return this.#received

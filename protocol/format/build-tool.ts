@@ -31,6 +31,8 @@ export interface ToolEntry {
   digest?: string
   /** The tool writes it again with other bytes. Otherwise the first bytes stay. */
   isReplaceable?: true
+  /** It is an archive, and the tool would fail every build that gets an empty one. */
+  isNeverEmpty?: true
   /** It is no result of its own, so it counts as no hit, miss or write. */
   isAuxiliary?: true
   /** For a tool that writes into an entry how long it took to build. `beginning`: its first bytes. Never throws. */

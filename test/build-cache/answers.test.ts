@@ -90,6 +90,7 @@ describe('the answers of a build cache', () => {
     const [client, key] = [cacheClient(url, main), newKey()]
     assert.equal(await client.put(key, 'x', { 'content-encoding': 'gzip' }), 400)
     assert.equal(await client.put(key, 'x', { 'content-range': 'bytes 0-0/9' }), 400)
+    assert.equal(await client.put(key, ''), 400)
     assert.equal(await client.get(key), 404)
     assert.equal(await client.put('..%2F..%2Fkeys', 'x'), 404)
     assert.match(await (await cacheClient(url, main, 'make').send('GET', key)).text(), /one of gradle, bazel/)
@@ -114,6 +115,14 @@ describe('the answers of a build cache', () => {
       assert.equal(await bazel.put(`cas/${digest}`, 'poison'), 400)
       assert.equal(await bazel.get(`cas/${digest}`), 404)
       assert.equal(await bazel.put(`ac/${digest}`, 'cCrS, the beginning of an entry of ccache'), 400)
+    })
+
+    it('refuse a result with more fields than any real one', async () => {
+      assert.equal(await cacheClient(url, main, 'bazel').put(`ac/${newKey()}`, Buffer.alloc(1_800_000, 32)), 413)
+    })
+
+    it('have the empty file without an upload', async () => {
+      assert.equal(await cacheClient(url, at.person, 'bazel').get(`cas/${sha256('')}`), '')
     })
 
     it('give a result only while all its files are there, also those in a directory', async () => {

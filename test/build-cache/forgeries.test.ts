@@ -4,6 +4,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { after, before, describe, it } from 'node:test'
 import {
   type BuildCacheRecord,
@@ -92,6 +93,25 @@ describe('entries from other machines', () => {
       [false, false],
       [false, false],
     ])
+  })
+
+  it('are not passed on whole unless their bytes and their signature are right', async () => {
+    const stated = { cache: 'app', space: 'protected', name: 'large', after: 'now', epoch: 2, headers: {} }
+    const head: EntryHead = { ...stated, size: 5, digest: sha256('built'), writer: writerAt('filler') }
+    const passed = async (signer: Machine, ...chunks: string[]) => {
+      const signedHead = encodeSignedHead(signed(ENTRY_CONTEXT, head, keysOf(signer).privateKey))
+      const stream = Readable.from([signedHead, ...chunks.map((chunk) => Buffer.from(chunk))])
+      let text = ''
+      try {
+        for await (const chunk of entries.passOn(stream, head)) text += chunk
+      } catch {
+        text += ', then an error'
+      }
+      return text
+    }
+    assert.equal(await passed('filler', 'bui', 'lt'), 'built')
+    assert.equal(await passed('filler', 'bui', 'ld'), 'bui, then an error')
+    assert.equal(await passed('office', 'bui', 'lt'), ', then an error')
   })
 
   it('are dropped if another machine has signed them than the one that they name', async () => {

@@ -27,6 +27,7 @@ const OUTSIDERS: Record<string, Record<string, unknown>> = {
   'the event of a merged pull request': { event_name: 'pull_request' },
   'a comment': { event_name: 'issue_comment' },
   'a run that another run has started': { event_name: 'workflow_run' },
+  'a reusable workflow of Forgejo, which hides its event': { event_name: 'workflow_call', head_ref: 'fix' },
   'an event of the future': { event_name: 'something_new' },
   'another branch': branch('feature'),
   'a branch whose name ends with an invisible character': branch('main\u00a0'),

@@ -52,13 +52,22 @@ describe('a build cache in two offices', () => {
 
   it("gives a neighbour small and large entries at once, and a pull request's only to that pull request", async () => {
     const job = await at.job(pullRequest(1))
-    for (const size of [0, 10_000, 3_000_000]) {
+    for (const size of [1, 10_000, 3_000_000, 9_000_000]) {
       const [key, own, body] = [newKey(), newKey(), randomBytes(size)]
       await client(FILLER, main).put(key, body)
       await client(NEIGHBOUR, job).put(own, body)
       assert.ok((await client(NEIGHBOUR).get(key)) === body.toString('latin1'))
       assert.ok((await client(FILLER, job).get(own)) === body.toString('latin1'))
       assert.deepEqual([await client(FILLER, main).get(own), await client(FAR, job).get(own)], [404, 404])
+    }
+  })
+
+  it('accepts a token that was made a moment ago', async () => {
+    const headers = { authorization: `Bearer ${at.person}`, 'content-type': 'application/json' }
+    for (let round = 0; round < 5; round++) {
+      const body = JSON.stringify({ name: 'new', scopes: ['read'] })
+      const made = await fetch(`${at.fleet.primaryUrl}/api/v1/auth/tokens`, { method: 'POST', headers, body })
+      assert.equal(await client(NEIGHBOUR, ((await made.json()) as { value: string }).value).get(newKey()), 404)
     }
   })
 
@@ -138,6 +147,33 @@ describe('a build cache in two offices', () => {
     await until(async () => (await metric(FILLER, 'used_bytes')) < before + 10_000_000)
     await client(FILLER, job).put(late, 'late')
     assert.deepEqual([await client(FILLER, job).get(early), await client(FILLER, job).get(late)], [404, 'late'])
+  })
+
+  it('removes with a token also what the tokens of its making have written', async () => {
+    const [job, key] = [await at.job(pullRequest(4)), newKey()]
+    let token = job
+    for (const _ of ['child', 'grandchild']) {
+      const made = await fetch(`${at.fleet.primaryUrl}/api/v1/auth/tokens`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+        body: JSON.stringify({ name: 'made', scopes: ['read', 'write'] }),
+      })
+      token = ((await made.json()) as { value: string }).value
+    }
+    await client(PRIMARY, token).put(key, 'of a thief')
+    assert.equal(await client(PRIMARY, job).get(key), 'of a thief')
+    await purge({ token: sha256(job).slice(0, 32) })
+    assert.equal(await client(PRIMARY, job).get(key), 404)
+  })
+
+  it('names the nodes of which a restarted primary has no report', async () => {
+    await at.fleet.stopNode(FAR_NEIGHBOUR)
+    await at.fleet.stopPrimary()
+    await at.fleet.startPrimary()
+    for (const path of [`caches/${CACHE}/use`, 'doctor'])
+      assert.match(JSON.stringify(await at.fleet.api('GET', `/api/v1/${path}`)), /no recent report [^"]*node-4/)
+    await at.fleet.startNode(FAR_NEIGHBOUR)
+    await at.fleet.settled()
   })
 
   it('drops the entries of a node that was removed from the fleet, which itself answers with misses', async () => {

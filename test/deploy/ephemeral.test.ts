@@ -1,11 +1,14 @@
 /** `cairn run` on build machines, with real processes and command lines. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { until } from '../support/fleet.js'
+import { freePort } from '../support/ports.js'
 import { type ProcessFleet, processFleet } from '../support/processes.js'
 
 const PROGRAM = fileURLToPath(new URL('../../deploy/cairn.js', import.meta.url))
@@ -47,6 +50,28 @@ describe('cairn run', () => {
       const reply = await fetch(process.env.CAIRN_URL + '/repository/files/a.txt')
       console.log(await reply.text(), process.env.npm_config_registry === process.env.CAIRN_URL + '/repository/js/')`
     assert.deepEqual(await run(read), { code: 0, out: 'hello true\n', err: '' })
+  })
+
+  it('has a sibling, `cairn node --ephemeral`, whose node serves until it is stopped', async (t) => {
+    const draft = { name: 'lasting', ephemeral: {} }
+    const { join_token } = (await fleet.api('POST', '/api/v1/edge-nodes', draft)) as typeof key
+    const env = { PATH: process.env.PATH, HOME: home, TMPDIR: join(home, 'tmp'), CAIRN_JOIN: join_token }
+    const port = await freePort()
+    const args = [PROGRAM, 'node', '--ephemeral', '--port', String(port), '--mdns', 'no']
+    let failure: string | undefined
+    const child = execFile(process.execPath, args, { env, cwd: home }, (_, __, err) => {
+      failure = err
+    })
+    const ended = once(child, 'close')
+    t.after(() => {
+      child.kill()
+      return ended
+    })
+    await until(async () => {
+      assert.equal(failure, undefined)
+      const reply = await fetch(`http://127.0.0.1:${port}/repository/files/a.txt`).catch(() => undefined)
+      return (await reply?.text()) === 'hello'
+    })
   })
 
   it('warns of lock files into which the command has written the address of the temporary node', async () => {

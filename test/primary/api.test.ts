@@ -823,7 +823,7 @@ async function build({ pool }: TestDatabase) {
     handleFor: (principal, request) => registry.handleFor(principal, request),
     assess: async () => assert.fail(),
     dependencyGaps: async () => [],
-    cacheReports: { all: () => [] },
+    cacheReports: { all: () => [], silence: () => undefined },
     now: () => new Date().toISOString(),
     restoreDays: 30,
     configuring: apiParts({}).configuring,

@@ -159,6 +159,7 @@ describe('keyless CI', () => {
       ['another workflow', { workflow_ref: 'acme/tool/.github/workflows/evil.yml@refs/heads/main' }],
       ['a pull request', { event_name: 'pull_request' }],
       ['a pull request that runs with rights', { event_name: 'pull_request_target' }],
+      ['a pull request in a reusable workflow of Forgejo', { event_name: 'workflow_call', head_ref: 'fix' }],
       ['a merge request', { pipeline_source: 'merge_request_event' }],
       ['by its subject', { sub: 'repo:acme/tool:pull_request' }],
       ['a list', { repository: ['acme/tool'] }],

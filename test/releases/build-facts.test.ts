@@ -59,6 +59,11 @@ for (const [system, claims, expected] of [
     'GitHub Actions | a/b/ci | 7.2 | https://git.example/a/b/actions/runs/900 | https://git.example/a/b | abc | -',
   ],
   [
+    'GitHub with data residency',
+    'iss=https://token.actions.octo.ghe.com/octo repository=a/b workflow=ci run_id=900 run_number=7',
+    'GitHub Actions | a/b/ci | 7 | https://octo.ghe.com/a/b/actions/runs/900 | https://octo.ghe.com/a/b | - | -',
+  ],
+  [
     'GitLab',
     'iss=https://git.example project_path=a/b pipeline_id=7 sha=abc ref=main',
     'GitLab CI | a/b | 7 | https://git.example/a/b/-/pipelines/7 | https://git.example/a/b | abc | main',

@@ -75,7 +75,7 @@ const one: AdminPage = {
       title: `Build cache ${key}`,
       ...grantCreation(context, { repository: key }),
       content: html`${description && html`<p>${description}</p>`}
-<p class="note">Each build tool has an address below <code>${site}/cache/${key}/</code>.</p>
+<p class="note"><code>cairn connect --url ${site} --cache ${key}</code> points a machine's build tools at the nearest node. Each tool has an address below <code>/cache/${key}/</code> there, and at the primary.</p>
 ${use && useSections(use, context)}
 ${grants && html`<section><h2>Access</h2>${grantSentences(grants.items, context, 'No grant names this cache.')}</section>`}
 ${use && purgeSection(cache, context)}

@@ -47,7 +47,8 @@ class GoCache {
     this.#open = async () => {
       try {
         const [{ url = '' }, token] = [registry, await registry.token()]
-        if (!/^https?:\/\//.test(url)) throw usageError('No registry is known; set CAIRN_URL, or run `cairn login`')
+        if (!/^https?:\/\//.test(url))
+          throw usageError('No registry is known; set CAIRN_URL to its address with https://, or run `cairn login`')
         const { SharedGoEntries } = await import('./shared-entries.js')
         return new SharedGoEntries({ url, key, token }, this.#local, warn)
       } catch (error) {

@@ -96,7 +96,7 @@ export class SharedGoEntries {
     if (!reply) return undefined
     const text = await collect(reply.body, MAX_ACCESS_BYTES).then(String, () => '')
     const access = reply.status === 200 ? accessIn(text) : undefined
-    const hint = reply.status === 401 ? '; set CAIRN_TOKEN, or run `cairn login`' : ''
+    const hint = reply.status === 401 ? '; set CAIRN_TOKEN to a valid token, or run `cairn login`' : ''
     if (!access) this.#connection.giveUp(`does not serve ${key} to you (status ${reply.status})${hint}`)
     return access
   }

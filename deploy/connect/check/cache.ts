@@ -1,4 +1,5 @@
 /** Checks the build tools. They cannot be asked for their cache, so their files and this shell's variables are compared with their settings. */
+import { getCACertificates } from 'node:tls'
 import { hasValue, settingsOf } from '../../../protocol/format/client-settings.js'
 import type { ConfiguredClient } from '../../../protocol/format/package-client.js'
 import { RegistryError } from '../../../protocol/runtime/errors.js'
@@ -10,6 +11,7 @@ import { readToken } from '../../login/machine.js'
 import { variable } from '../../platform/home.js'
 import type { Terminal } from '../../terminal.js'
 import { refusalOf } from '../assignments.js'
+import { handshake } from '../authorities.js'
 import { toolFiles } from '../cache.js'
 import { edited } from '../edits.js'
 import type { LastConnection } from '../journal.js'
@@ -34,11 +36,12 @@ export async function checkCache(
   const target = { site, key: cache.key, token, mayWrite: cache.mayWrite }
   const ofNode = await judge.verdictOnNode(site)
   const ofCache = ofNode.state === 'ok' ? await verdictOnAccess(target) : ofNode
+  const ofCertificate = ofCache ? undefined : await verdictOnCertificate(new URL(site))
   return toolsFor(target, terminal.home, terminal)
     .filter(({ name }) => cache.connected.includes(name) && (named?.includes(name) ?? true))
     .map((tool) => ({
       ...{ client: tool.name, scope: 'cache', address: `${site}/cache/${cache.key}`, ...ofNode },
-      ...(ofCache ?? verdictOnSettings(tool, target, terminal)),
+      ...(ofCache ?? verdictOnSettings(tool, target, terminal) ?? (tool.name === 'go' ? undefined : ofCertificate)),
     }))
 }
 
@@ -48,6 +51,17 @@ async function verdictOnAccess({ site, key, token }: CacheTarget): Promise<Sourc
     return undefined
   } catch (error) {
     return { state: 'unusable', detail: error instanceof RegistryError ? refusalText(error) : reasonOf(error) }
+  }
+}
+
+/** Only Go reaches its cache through this program, which also trusts NODE_EXTRA_CA_CERTS. */
+async function verdictOnCertificate(url: URL): Promise<SourceVerdict | undefined> {
+  if (url.protocol !== 'https:') return undefined
+  const authorities = [...getCACertificates('bundled'), ...getCACertificates('system')]
+  if ((await handshake(url, authorities)) !== 'unknown authority') return undefined
+  return {
+    state: 'unusable',
+    detail: `The system's store lacks the authority of ${url.host}, and this tool needs it there`,
   }
 }
 

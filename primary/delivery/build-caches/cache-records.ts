@@ -43,12 +43,12 @@ export class CacheRecords {
     })
   }
 
-  /** A node that is no filler any more loses its entries, so that they do not count again if it is added later. */
+  /** A node that joins or leaves the fillers loses its entries, so that none counts from a time in which it was not trusted. */
   update(current: CurrentCache, changes: CacheChanges, by: string): Promise<BuildCacheRecord> {
     return this.#save(by, () => {
       const before = current()
       const after = withSettings(before, changes, this.#parts.metadata)
-      const dropped = before.fillers.filter((id) => !after.fillers.includes(id))
+      const dropped = [...new Set(before.fillers).symmetricDifference(new Set(after.fillers))]
       return this.#without(
         after,
         dropped.map((name) => ({ of: 'node', name })),

@@ -24,7 +24,7 @@ import { useOf } from './use.js'
 
 interface CacheEndpointParts extends CacheRecordsParts {
   gate: Gate
-  cacheReports: Pick<CacheReports, 'all'>
+  cacheReports: Pick<CacheReports, 'all' | 'silence'>
 }
 
 const WHEN = 'A node that is cut off removes them when it returns.'
@@ -70,7 +70,9 @@ export function cacheEndpoints(parts: CacheEndpointParts) {
     use: async ({ params, principal }) => {
       const cache = permitted(principal, 'audit', params.key)
       const use = useOf(cache, cacheReports.all())
-      return { ...use, warnings: [...settingWarnings(parts, cache), ...use.warnings] }
+      const silence = cacheReports.silence([cache.key])
+      const silent = silence ? [`${silence}, so the figures may be incomplete.`] : []
+      return { ...use, warnings: [...settingWarnings(parts, cache), ...use.warnings, ...silent] }
     },
   })
 }

@@ -18,6 +18,9 @@ export interface CachePurge {
   doubt?: string
 }
 
+const UNKNOWN_TOKEN =
+  'There is no such token now, so tokens that were made with it may be missed. Purge its account if it has leaked.'
+
 /** Throws `invalid`. */
 export function purgeOf(
   { all, ...named }: ValuesOf<typeof purgeFields>,
@@ -32,8 +35,9 @@ export function purgeOf(
   if (account !== undefined) return ofWriter('account', account, !metadata.access('user', account))
   if (token !== undefined) {
     const id = isTokenText(token.trim()) ? tokenId(tokenHash(token.trim())) : token.trim()
-    const isKnown = metadata.access('token', id) !== undefined
-    if (isKnown || /^[0-9a-f]{32}$/.test(id)) return ofWriter('token', id, !isKnown)
+    const known = metadata.access('token', id)
+    if (known) return { ...ofWriter('token', id), writers: [{ of: 'token', name: known.family ?? id }] }
+    if (/^[0-9a-f]{32}$/.test(id)) return { ...ofWriter('token', id), doubt: UNKNOWN_TOKEN }
     throw new RegistryError('invalid', 'The id of a token has 32 hexadecimal digits, as `cairn token list` shows them')
   }
   if (node === undefined) return { writers: 'all', words: 'all entries' }
@@ -51,6 +55,7 @@ function ofWriter(of: PurgedWriter['of'], name: string, isUnknown = false): Cach
 
 /** Entries name the page of the whole run, while a browser often shows that of one job or attempt. */
 function runAddress(job: string): string {
+  if (/^#?\d+$/.test(job)) throw new RegistryError('invalid', 'Give the address of the run or pipeline, not its number')
   if (!/^https?:\/\//.test(job)) return job
   const { url } = cleanFacts({ url: job })
   if (url === undefined || /\/-\/jobs\/\d+/.test(url))

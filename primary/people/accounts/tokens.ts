@@ -131,7 +131,7 @@ export class Tokens {
         expiresInDays === undefined ? shortened(madeFor, this.#lifetime) : daysWithin(expiresInDays, this.#lifetime)
       const { name, user, scopes } = before
       const machine = madeAt(held, user) ?? madeAt(before, user)
-      const { value, token } = this.#make({ name, user, scopes, machine }, days, held)
+      const { value, token } = this.#make({ name, user, scopes, machine }, days, held, before)
       const until = new Date(Math.min(endMs, now + overlapMinutes * MINUTE_MS)).toISOString()
       const old =
         overlapMinutes === 0 ? this.#dropped(before) : [putToken({ ...before, expiresAt: until, replacedBy: token.id })]
@@ -165,7 +165,13 @@ export class Tokens {
     return present && present.id !== id ? [dropToken(id)] : given.map((one) => dropToken(one.id))
   }
 
-  #make({ machine: given, ...of }: TokenFields, days: number | null, held: TokenRecord | undefined): MadeToken {
+  /** `parent`: the token that the new one descends from. */
+  #make(
+    { machine: given, ...of }: TokenFields,
+    days: number | null,
+    held: TokenRecord | undefined,
+    parent = held,
+  ): MadeToken {
     // Otherwise a request that is under way could leave a token behind on a machine that has just been revoked.
     if (held?.machine && !this.#directory.token(held.id))
       throw new RegistryError('unauthenticated', 'The token has been revoked')
@@ -175,7 +181,13 @@ export class Tokens {
     // A CI job must not become a person by making another token.
     const workload = held?.user === of.user && held.workload && { workload: held.workload }
     const machine = given ?? madeAt(held, of.user)
-    const optional = { ...(expiresAt !== undefined && { expiresAt }), ...workload, ...(machine && { machine }) }
+    const family = parent?.user === of.user && parent.use !== 'session' && { family: parent.family ?? parent.id }
+    const optional = {
+      ...(expiresAt !== undefined && { expiresAt }),
+      ...workload,
+      ...family,
+      ...(machine && { machine }),
+    }
     return { value, token: { id, hash, ...of, createdAt, use: 'api', ...optional } }
   }
 

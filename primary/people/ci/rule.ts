@@ -25,8 +25,9 @@ function textOf(value: unknown): string | undefined {
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined
 }
 
-/** GitHub sends `event_name`, GitLab sends `pipeline_source`. */
-export function isOfPullRequest({ event_name, pipeline_source, sub }: JWTPayload): boolean {
+/** GitHub sends `event_name`, GitLab sends `pipeline_source`. In a reusable workflow of Forgejo, only the refs tell. */
+export function isOfPullRequest({ event_name, pipeline_source, sub, ref, head_ref }: JWTPayload): boolean {
+  if (textOf(head_ref) || textOf(ref)?.startsWith('refs/pull/')) return true
   if (typeof event_name === 'string' && event_name.startsWith('pull_request')) return true
   if (pipeline_source === 'merge_request_event' || pipeline_source === 'external_pull_request_event') return true
   return typeof sub === 'string' && sub.endsWith(':pull_request')

@@ -17,6 +17,7 @@ const SYSTEMS: readonly ((claim: ClaimText, issuer: string) => StatedRun)[] = [
     const isForgejo = issuer.endsWith('/api/actions')
     const server = issuer
       .replace(/^https:\/\/token\.actions\.githubusercontent\.com(\/.*)?$/, 'https://github.com')
+      .replace(/^https:\/\/token\.actions\.([\w-]+\.ghe\.com)(\/.*)?$/, 'https://$1')
       .replace(/\/(_services\/token|api\/actions)$/, '')
     const [path, attempt = '1'] = [claim`${'repository'}`, claim`${'run_attempt'}`]
     const page = claim`actions/runs/${isForgejo ? 'run_number' : 'run_id'}`

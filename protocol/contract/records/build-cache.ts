@@ -40,7 +40,7 @@ export interface CacheRemoval {
   /** A random id of 16 hexadecimal digits. */
   id: string
   /** The field of `CacheWriter` that is compared with `name`. */
-  of: keyof CacheWriter
+  of: Exclude<keyof CacheWriter, 'family'>
   name: string
   /** ISO 8601. */
   at: string
@@ -53,6 +53,8 @@ export interface CacheWriter {
   account: string
   /** Id of the token; '' for a password. */
   token: string
+  /** The token's `family`, if it has one. The removal of that token also covers the entry. */
+  family?: string | undefined
   /** The address of the CI job's run, or else its subject and number; '' if the writer is no job. */
   job: string
   /** Id of the node that accepted the entry, or `PRIMARY_MACHINE`. */
@@ -80,7 +82,7 @@ export function isRemovedFrom({ since, removals }: BuildCacheRecord, writer: Cac
   for (let at = removals.length - 1; at >= 0; at--) {
     const removal = removals[at] as CacheRemoval
     if (removal.id === after) return false
-    if (writer[removal.of] === removal.name) return true
+    if (writer[removal.of] === removal.name || (removal.of === 'token' && writer.family === removal.name)) return true
   }
   return after !== since
 }

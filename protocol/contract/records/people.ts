@@ -96,6 +96,8 @@ export interface TokenRecord {
   use: 'api' | 'session' | 'exchanged'
   /** The job whose token was exchanged for this one, or for the one that created it. */
   workload?: Workload
+  /** Id of the first of the user's tokens from which this one was made or rotated, directly or in several steps. */
+  family?: string
   /** The person's machine that has this token. It is revoked with that machine. */
   machine?: TokenMachine
 }

@@ -32,7 +32,13 @@ export const entryHeadSchema = placeSchema.extend({
   size: z.int().nonnegative(),
   /** SHA-256 in lowercase hexadecimal. */
   digest: z.string().length(64),
-  writer: z.object({ account: z.string(), token: z.string(), job: z.string(), node: z.string() }),
+  writer: z.object({
+    account: z.string(),
+    token: z.string(),
+    family: z.string().optional(),
+    job: z.string(),
+    node: z.string(),
+  }),
   /** The newest removal that was known when the entry was written (records/build-cache.ts). */
   after: z.string().max(64),
   /** The epoch of the log at that time. A restored primary may have forgotten removals, so entries of other epochs do not count. */

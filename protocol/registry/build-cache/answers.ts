@@ -32,7 +32,7 @@ export interface CacheAnswersParts {
   /** Whether the request's host belongs to a repository, which then has the paths that no cache has. */
   isForRepository: (request: HttpRequest) => boolean
   /** At a node: throws `unavailable` if the records may lack a restriction. It may wait a moment first. */
-  requireCurrent?: (request: HttpRequest) => Promise<void> | undefined
+  requireCurrent?: (request: HttpRequest) => Promise<void>
   /** At a node: whether it may hold the cache. */
   holds?: (cache: BuildCacheRecord) => boolean
 }
@@ -79,7 +79,8 @@ export class CacheAnswers {
     const { reads, writes } = spaces
     const isUnshared = writes === PROTECTED_SPACE && !(await keeper.opened()).entries.isFiller(cache)
     const reason = spaces.reason + (isUnshared ? ' This node is no filler, so the entries stay here.' : '')
-    return json({ key, reads: reads.map(shown), writes: writes ? shown(writes) : null, reason }, 200, UNKEPT)
+    const fillers = writes === PROTECTED_SPACE ? cache.fillers : undefined
+    return json({ key, reads: reads.map(shown), writes: writes ? shown(writes) : null, reason, fillers }, 200, UNKEPT)
   }
 
   async #answer(request: HttpRequest, key: string, tool: BuildTool, path: string): Promise<Reply> {

@@ -3,7 +3,8 @@
  * a node's membership takes effect with the change itself. Entries from other machines must also have a valid signature.
  */
 
-import type { KeyObject } from 'node:crypto'
+import { createHash, type KeyObject } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { type BuildCacheRecord, isRemovedFrom, PRIMARY_MACHINE } from '../../contract/records/build-cache.js'
 import { isSigned, signText } from '../../contract/trust/signed.js'
 import {
@@ -17,6 +18,7 @@ import {
   PROTECTED_SPACE,
   type TravellingEntry,
 } from '../../contract/wire/cache-entries.js'
+import { hashed } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
 import type { CacheStore, StoredEntry } from '../../stores/build-cache/store.js'
 import type { Metadata } from '../../stores/metadata/metadata.js'
@@ -115,10 +117,29 @@ export class CacheEntries {
       }
       const headOf = (_: number, digest: string) => {
         if (digest === head.digest) return signed
-        throw new RegistryError('corrupt', 'Another machine has sent wrong bytes for an entry of a build cache')
+        throw wrongBytes()
       }
       await this.store.put({ ...head, body, headOf, replaces: head.revision !== undefined })
     }
+  }
+
+  /**
+   * The bytes of the entry with this head, from a stream that another machine sends, without keeping them. The last chunk is withheld unless
+   * all are right. Throws `corrupt`.
+   */
+  async *passOn(stream: AsyncIterable<Uint8Array>, expected: EntryHead): AsyncGenerator<Uint8Array, void> {
+    for await (const entry of decodeEntries(stream)) {
+      if (!isDeepStrictEqual(entry.head, expected) || !this.#isAuthentic(entry)) break
+      const digest = createHash('sha256')
+      let left = expected.size
+      for await (const chunk of hashed(entry.body, digest)) {
+        left -= chunk.length
+        if (left === 0 && digest.digest('hex') !== expected.digest) throw wrongBytes()
+        yield chunk
+      }
+      return
+    }
+    throw wrongBytes()
   }
 
   /** Frees the room of the entries that count no longer. */
@@ -147,4 +168,8 @@ export class CacheEntries {
     const keys = node === PRIMARY_MACHINE ? this.machine.primaryKeys() : own ? [Buffer.from(own, 'base64url')] : []
     return keys.some((key) => isSigned(ENTRY_CONTEXT, signed, key))
   }
+}
+
+function wrongBytes(): RegistryError {
+  return new RegistryError('corrupt', 'Another machine has sent wrong bytes for an entry of a build cache')
 }

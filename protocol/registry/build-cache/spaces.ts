@@ -29,7 +29,13 @@ export function spacesOf(principal: Principal, cache: BuildCacheRecord, refusal:
 }
 
 export function writerOf({ name, token }: Principal, node: string): CacheWriter {
-  return { account: name, token: token?.id ?? '', job: token?.workload ? jobName(token.workload) : '', node }
+  return {
+    account: name,
+    token: token?.id ?? '',
+    family: token?.family,
+    job: token?.workload ? jobName(token.workload) : '',
+    node,
+  }
 }
 
 function byIdentity({ user, token }: Principal, cache: BuildCacheRecord): CallerSpaces {

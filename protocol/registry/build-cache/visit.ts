@@ -9,6 +9,8 @@ import { readAll } from '../../http/body.js'
 import type { HttpRequest } from '../../http/request.js'
 import { collect, singleChunk } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
+import { Budget } from '../../runtime/reading/budget.js'
+import { pace } from '../../runtime/reading/pace.js'
 import type { EntryBody } from '../../stores/build-cache/store.js'
 import type { CacheEntries } from './entries.js'
 import { type CallerSpaces, writerOf } from './spaces.js'
@@ -16,10 +18,18 @@ import type { CacheTally } from './tally.js'
 
 /** The other machines of a site. They are asked about what this one lacks. */
 export interface CacheNeighbours {
-  /** The head of an entry in one of the places, and a function that copies the entry into this machine's store. Never throws. */
-  find(cache: string, places: readonly EntryPlace[]): Promise<{ head: EntryHead; fetch(): Promise<void> } | undefined>
+  /** An entry in one of the places. Never throws. */
+  find(cache: string, places: readonly EntryPlace[]): Promise<NearEntry | undefined>
   /** Is told that a client has read from the cache. */
   noteUse(cache: string): void
+}
+
+export interface NearEntry {
+  head: EntryHead
+  /** Copies it into this machine's store, if it arrives. */
+  copy(): Promise<void>
+  /** Its bytes, as they arrive. */
+  stream(): AsyncIterable<Uint8Array>
 }
 
 export interface CacheVisitParts {
@@ -40,6 +50,10 @@ export interface CacheHit {
 
 /** In bytes. An entry that names others is read whole, and so is a list among its parts. */
 const LARGEST_LIST = 16 * 1024 * 1024
+/** A neighbour's larger entry is passed on as it arrives, because tools wait only seconds for the first byte. */
+const LARGEST_COPY = 8 * 1024 * 1024
+/** Reading a part costs at least as much as this many bytes. */
+const LEAST_PART_BYTES = 4096
 const MOST_PARTS = 200_000
 const PARTS_AT_ONCE = 64
 const KEPT_HEADER = /^[\x20-\x7e]{1,600}$/
@@ -86,6 +100,7 @@ export class CacheVisit {
     const headers = keptOf(tool, request)
     const headOf = (size: number, digest: string, beginning: Uint8Array) => {
       if (entry.digest !== undefined && entry.digest !== digest) throw wrongDigest(digest)
+      if (entry.isNeverEmpty && size === 0) throw new RegistryError('invalid', `No entry of ${tool.name} is empty`)
       const buildMs = entry.buildMsIn?.(beginning)
       if (buildMs !== undefined) headers[DURATION_HEADER] = String(buildMs)
       const text = JSON.stringify({ ...stated, size, digest, headers } satisfies EntryHead)
@@ -109,12 +124,16 @@ export class CacheVisit {
   }
 
   async #open(key: string): Promise<CacheHit | undefined> {
-    const { neighbours, cache } = this.#parts
+    const { entries, neighbours, cache } = this.#parts
     const places = this.#placesOf(key)
     const here = await this.#openHere(places)
     const near = here ? undefined : await neighbours?.find(cache.key, places)
-    await near?.fetch()
-    return near ? this.#openHere(places) : here
+    if (!near) return here
+    const { head } = near
+    if (head.size > LARGEST_COPY || !entries.store.hasRoomFor(head.size))
+      return { head, body: { size: head.size, [Symbol.asyncIterator]: () => near.stream()[Symbol.asyncIterator]() } }
+    await near.copy()
+    return this.#openHere(places)
   }
 
   async #openHere(places: readonly EntryPlace[]): Promise<CacheHit | undefined> {
@@ -130,14 +149,19 @@ export class CacheVisit {
 
   /** Returns the entry only if this site has all of its parts. Asking for a part keeps it from being evicted before it is read. */
   async #withParts({ head, body }: CacheHit, entry: ToolEntry): Promise<CacheHit | undefined> {
-    const read = async (key: string) => bytesOf((await this.#open(key))?.body)
+    const budget = new Budget('The entry', { bytes: 4 * LARGEST_LIST })
+    const read = async (key: string) => {
+      const part = await this.#open(key)
+      budget.spend('bytes', Math.max(part?.head.size ?? 0, LEAST_PART_BYTES))
+      return bytesOf(part?.body)
+    }
     try {
       const bytes = await bytesOf(body)
-      const keys = new Set<string>()
-      for await (const key of entry.parts?.(bytes, read) ?? []) if (keys.add(key).size > MOST_PARTS) return undefined
-      for (const left = [...keys]; left.length > 0;)
-        if ((await Promise.all(left.splice(-PARTS_AT_ONCE).map((key) => this.#has(key)))).includes(false))
-          return undefined
+      for (const left = await partsOf(entry, bytes, read); left.length > 0;) {
+        const found = await Promise.all(left.splice(-PARTS_AT_ONCE).map((key) => this.#has(key)))
+        if (found.includes(false)) return undefined
+        if (pace.isDue) await pace.rest()
+      }
       return { head, body: bytes }
     } catch (error) {
       if (error instanceof RegistryError) return undefined
@@ -153,8 +177,7 @@ export class CacheVisit {
       entry?.touch()
       if (entry) return true
     }
-    const near = await neighbours?.find(cache.key, places)
-    return near !== undefined && entries.store.hasRoomFor(near.head.size)
+    return (await neighbours?.find(cache.key, places)) !== undefined
   }
 
   #placesOf(key: string): EntryPlace[] {
@@ -184,8 +207,24 @@ function keptOf({ keptHeaders = [] }: BuildTool, { headers }: HttpRequest): Reco
 /** The body of an entry that names others. One that can never be a hit is refused, so that its writer learns of it. */
 async function understood(entry: ToolEntry, request: HttpRequest): Promise<Buffer> {
   const bytes = await readAll(request, LARGEST_LIST)
-  for await (const _ of entry.parts?.(bytes, async () => Buffer.of()) ?? []);
+  await partsOf(entry, bytes, async () => Buffer.of())
   return bytes
+}
+
+/** Throws `too_large` for too many. */
+async function partsOf(
+  entry: ToolEntry,
+  bytes: Uint8Array,
+  read: (key: string) => Promise<Uint8Array>,
+): Promise<string[]> {
+  const budget = new Budget('The entry', { parts: MOST_PARTS })
+  const keys = new Set<string>()
+  for await (const key of entry.parts?.(bytes, read) ?? []) {
+    budget.spend('parts')
+    keys.add(key)
+    if (pace.isDue) await pace.rest()
+  }
+  return [...keys]
 }
 
 async function bytesOf(body: EntryBody | undefined): Promise<Uint8Array> {

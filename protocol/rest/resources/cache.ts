@@ -64,7 +64,7 @@ const protection = {
     type: lines.default([]),
     option: '--filler <node...>',
     label: 'Nodes that may fill it',
-    hint: 'Nodes whose protected entries other machines accept, by name or id. A node that is taken out loses its entries',
+    hint: 'Nodes whose protected entries other machines accept, by name or id. A node that is added or taken out loses its entries',
     empty: "only the primary's protected entries are shared",
     names: 'node',
   },

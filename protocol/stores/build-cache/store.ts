@@ -45,6 +45,8 @@ export interface ArrivingEntry extends EntryPlace {
 /** One entry may take this share of the room. */
 const LARGEST_SHARE = 1 / 4
 const VERIFIED_FILES = 2000
+/** Tools would not wait for the first byte of a larger file. */
+const LARGEST_READ_TWICE = 256 * 1024 * 1024
 
 export class CacheStore {
   readonly shelves: Shelves
@@ -215,7 +217,7 @@ export class CacheStore {
     }
     try {
       const { ctimeMs } = statSync(path)
-      if (this.#verified.get(path) !== ctimeMs) for await (const _ of chunks());
+      if (head.size <= LARGEST_READ_TWICE && this.#verified.get(path) !== ctimeMs) for await (const _ of chunks());
       this.#verified.set(path, ctimeMs)
       return { size: head.size, [Symbol.asyncIterator]: chunks }
     } catch {

@@ -152,6 +152,7 @@ describe('the administration of build caches', () => {
     await done(`cache purge purged --token ${'0'.repeat(32)}`)
     await done('cache purge purged --node primary')
     await refused('cache purge purged --node typo', /There never was a node typo/)
+    await refused('cache purge purged --job 17', /not its number/)
     await refused('cache purge purged', /exactly one/)
     await refused('cache purge purged --all --node primary', /exactly one/)
     assert.deepEqual(await removalsOf('purged'), [
@@ -168,7 +169,7 @@ describe('the administration of build caches', () => {
     assert.deepEqual(await removalsOf('purged'), [`job ${APP}/actions/runs/17`])
   })
 
-  it('a node that is taken out of the fillers is purged, and a configuration file undoes neither', async () => {
+  it('a node that is taken out of the fillers or added to them is purged, and a configuration file undoes neither', async () => {
     const file = `caches: [{key: filled, fillers: [node-1, ${await nodeId('node-2')}]}]`
     await writeFile(join(fleet.dir, 'caches.yaml'), file)
     await done('apply caches.yaml')
@@ -179,7 +180,10 @@ describe('the administration of build caches', () => {
     await done('apply caches.yaml --lift')
     assert.deepEqual(
       [(await shown('filled')).fillers, await removalsOf('filled')],
-      [['node-1', 'node-2'], ['node node-1']],
+      [
+        ['node-1', 'node-2'],
+        ['node node-1', 'node node-1'],
+      ],
     )
     assert.doesNotMatch(await done('apply --export'), /removals|warnings/)
   })
@@ -278,7 +282,10 @@ describe('the administration of build caches', () => {
     await rename(second, 'New York')
     const session = await consoleSession(fleet.primaryUrl, 'admin', ADMIN_PASSWORD)
     await session.post('/admin/caches/renamed', { do: 'save', branches: 'main', fillers: 'node-1, New York' })
-    assert.deepEqual([(await shown('renamed')).fillers, await removalsOf('renamed')], [['node-1', 'New York'], []])
+    assert.deepEqual(
+      [(await shown('renamed')).fillers, await removalsOf('renamed')],
+      [['node-1', 'New York'], ['node New York']],
+    )
     await rename(second, 'node-2')
   })
 
