@@ -37,6 +37,19 @@ export async function* copiedChunks(chunks: AsyncIterable<Uint8Array>): AsyncGen
   for await (const chunk of chunks) yield Buffer.from(chunk)
 }
 
+/**
+ * Frees the memory of each chunk as soon as the next one is requested. Otherwise a fast upload causes a full garbage collection every 30 MB,
+ * which costs more than receiving them. Nothing else may hold the chunks.
+ */
+export async function* freedAfterUse(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const chunk of chunks) {
+    yield chunk
+    const { buffer } = chunk
+    // A chunk that shares its memory, as small ones do, is left to the collector.
+    if (buffer instanceof ArrayBuffer && chunk.length === buffer.byteLength && chunk.length > 0) buffer.transfer(0)
+  }
+}
+
 /** Passes the chunks on, and adds each to the hash. */
 export async function* hashed(
   chunks: AsyncIterable<Uint8Array>,

@@ -69,6 +69,7 @@ describe('the answers of a build cache', () => {
     await at.fleet.api('PATCH', `/api/v1/caches/${CACHE}`, { public: true })
     for (const headers of [{}, { authorization: 'Bearer' }, basic('token', ''), basic('', '')])
       assert.equal(await (await cacheClient(url, undefined).send('GET', key, undefined, headers)).text(), 'open')
+    assert.equal((await cacheClient(url, undefined).send('HEAD', key)).headers.get('x-cairn-cache-writer'), null)
     await at.fleet.api('PATCH', `/api/v1/caches/${CACHE}`, { public: false })
     assert.equal(await cacheClient(url, undefined).get(key), 401)
   })
@@ -96,13 +97,14 @@ describe('the answers of a build cache', () => {
     assert.match(await (await cacheClient(url, main, 'make').send('GET', key)).text(), /one of gradle, bazel/)
   })
 
-  it('leave /cache/ to a repository that has the root of the host, unless a cache has that address', async () => {
+  it('leave /cache/ to a repository that has the root of the host, except for the addresses of build tools', async () => {
     const repository = { key: 'site', name: 'site', format: 'generic', repo_type: 'local', hosts: ['*'] }
     await at.fleet.api('POST', '/api/v1/repositories', repository)
     const [admin, key] = [at.fleet.admin.slice('Bearer '.length), newKey()]
-    assert.equal(await cacheClient(url, admin, 'gradle', 'old').put(key, 'a file'), 201)
-    assert.equal(await cacheClient(url, admin, 'gradle', 'old').get(key), 'a file')
+    assert.equal(await cacheClient(url, admin, 'files', 'old').put(key, 'a file'), 201)
+    assert.equal(await cacheClient(url, admin, 'files', 'old').get(key), 'a file')
     assert.equal(await cacheClient(url, main).put(key, 'an entry'), 200)
+    assert.equal(await cacheClient(url, admin, 'gradle', 'deleted').put(key, 'without spaces'), 404)
     await at.fleet.api('DELETE', '/api/v1/repositories/site')
   })
 

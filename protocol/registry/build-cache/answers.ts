@@ -23,7 +23,7 @@ import { type CallerSpaces, spacesOf } from './spaces.js'
 import { type CacheHit, type CacheNeighbours, CacheVisit } from './visit.js'
 
 export interface CacheAnswersParts {
-  metadata: Pick<Metadata, 'access'>
+  metadata: Pick<Metadata, 'access' | 'accessAll'>
   gate: Gate
   tools: readonly BuildTool[]
   nowMs: () => number
@@ -61,10 +61,13 @@ export class CacheAnswers {
     // With a slash at the end of their address, some tools send two.
     const [, key, toolName = '', ...rest] = request.path.split('/').filter(Boolean)
     const { metadata, tools, isForRepository } = this.#parts
-    if (key === undefined || (!metadata.access('buildCache', key) && isForRepository(request))) return undefined
+    const tool = tools.find(({ name }) => name === toolName)
+    // A repository has no spaces, so the tools of a deleted or mistyped cache must not end up in one.
+    const isOurs = (cache: string) =>
+      metadata.access('buildCache', cache) || !isForRepository(request) || (tool && metadata.accessAll('buildCache')[0])
+    if (key === undefined || !isOurs(key)) return undefined
     if (toolName === '')
       return isRead(request) ? this.#describe(request, key) : notAllowed(request.method, ['GET'], request)
-    const tool = tools.find(({ name }) => name === toolName)
     if (!tool) return problem(unknownTool(tools), request)
     const path = rest.join('/')
     const fixed = tool.fixedReply?.(request, path)
@@ -95,7 +98,7 @@ export class CacheAnswers {
     const visit = new CacheVisit({ entries, tally, neighbours, cache, tool, principal, spaces, nowMs })
     if (!isRead(request)) return change(request, visit, { spaces, tool, entry })
     const hit = await visit.read(entry, method === 'GET')
-    return hit ? hitReply(hit) : empty(404, UNKEPT)
+    return hit ? hitReply(hit, principal) : empty(404, UNKEPT)
   }
 
   /** Throws unless the caller may read the cache, or write it if the request does. */
@@ -139,15 +142,17 @@ async function change(
   return isStored ? empty(200) : empty(200, note('This machine has no room for the entry'))
 }
 
-function hitReply({ head, body }: CacheHit): Reply {
+/** Visitors without a log-in are not told the writer. */
+function hitReply({ head, body }: CacheHit, { user }: Principal): Reply {
   const { account, token, job, node } = head.writer
   const headers = {
     ...head.headers,
     'content-type': 'application/octet-stream',
-    'x-content-type-options': 'nosniff',
     ...UNKEPT,
     'x-cairn-cache-space': shown(head.space),
-    'x-cairn-cache-writer': `account=${escaped(account)}&token=${escaped(token)}&job=${escaped(job)}&node=${escaped(node)}`,
+    ...(user && {
+      'x-cairn-cache-writer': `account=${escaped(account)}&token=${escaped(token)}&job=${escaped(job)}&node=${escaped(node)}`,
+    }),
   }
   return { status: 200, headers, body }
 }

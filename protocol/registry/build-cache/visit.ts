@@ -7,7 +7,7 @@ import { type EntryHead, type EntryPlace, LONGEST_HEAD, PROTECTED_SPACE } from '
 import { type BuildTool, DURATION_HEADER, type ToolEntry } from '../../format/build-tool.js'
 import { readAll } from '../../http/body.js'
 import type { HttpRequest } from '../../http/request.js'
-import { collect, singleChunk } from '../../runtime/chunks.js'
+import { collect, freedAfterUse, singleChunk } from '../../runtime/chunks.js'
 import { RegistryError } from '../../runtime/errors.js'
 import { Budget } from '../../runtime/reading/budget.js'
 import { pace } from '../../runtime/reading/pace.js'
@@ -107,7 +107,7 @@ export class CacheVisit {
       if (Buffer.byteLength(text) > LONGEST_HEAD) throw new RegistryError('invalid', 'The headers are too long')
       return { text, signature: '' }
     }
-    const body = entry.parts ? singleChunk(await understood(entry, request)) : request.body
+    const body = entry.parts ? singleChunk(await understood(entry, request)) : freedAfterUse(request.body)
     const isStored = await entries.store.put({ ...stated, body, size: request.length, headOf, replaces: !!revision })
     this.#count(entry, isStored ? 'writes' : 'dropped')
     if (isStored && space === PROTECTED_SPACE && !entries.isFiller(cache)) this.#count(entry, 'unshared')

@@ -1,10 +1,19 @@
 /** Writes and reads the records that have files of their own, a block at a time. */
 
-import { crc32 } from 'node:zlib'
+import { createHash } from 'node:crypto'
 import { RegistryError } from '../../runtime/errors.js'
 import { pace } from '../../runtime/reading/pace.js'
 import { BlockingReads } from '../blobs/blocking-reads.js'
-import { closeFile, closeNow, createFile, openFile, readFully, readNow, writeFully } from '../blobs/descriptor.js'
+import {
+  closeFile,
+  closeNow,
+  createFile,
+  openFile,
+  readFully,
+  readNow,
+  statOf,
+  writeFully,
+} from '../blobs/descriptor.js'
 
 const BLOCK_BYTES = 256 * 1024
 /** The last chunk of a reply is copied before it is sent (http/writer.ts), so it is kept this small. */
@@ -76,21 +85,28 @@ export class RecordWriter {
 }
 
 /**
- * The body of a large record. Its last block is withheld if the checksum is wrong, so no reader gets all of a wrong body. Throws `corrupt`
- * then. A chunk is valid only until the next one is requested.
+ * The body of a large record. Its last block is withheld unless all is right, so no reader gets the whole of a wrong body. Throws `corrupt`
+ * then. `proof`: the body's digest, or the time of change that the file had when it was compared with that. A chunk is valid only until the
+ * next one is requested.
  */
-export async function* largeBody(path: string, size: number, bodyCrc: number): AsyncGenerator<Uint8Array, void> {
+export async function* largeBody(
+  path: string,
+  size: number,
+  proof: { digest: string } | { ctimeMs: number },
+): AsyncGenerator<Uint8Array, void> {
   const descriptor = await openFile(path, 'read')
   if (descriptor === undefined) throw damaged()
-  const block = takeBlock()
+  const [block, hash] = [takeBlock(), createHash('sha256')]
+  const isRight = () =>
+    'digest' in proof ? hash.digest('hex') === proof.digest : statOf(descriptor).ctimeMs === proof.ctimeMs
   try {
-    for (let at = 0, crc = 0; at < size; at += BLOCK_BYTES) {
+    for (let at = 0; at < size; at += BLOCK_BYTES) {
       const chunk = block.subarray(0, size - at)
       const isRead = reads.run(() => readNow(descriptor, at, chunk.length, chunk))
       if (!isRead && (await readFully(descriptor, chunk, at)) < chunk.length) throw damaged()
-      crc = crc32(chunk, crc)
+      if ('digest' in proof) hash.update(chunk)
       if (at + chunk.length < size) yield chunk
-      else if (crc !== bodyCrc) throw damaged()
+      else if (!isRight()) throw damaged()
       else yield* [chunk.subarray(0, -LAST_BYTES), chunk.subarray(-LAST_BYTES)].filter(({ length }) => length > 0)
       if (at % PACED_BYTES === 0 && at > 0) await pace.rest()
     }

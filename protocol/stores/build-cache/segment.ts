@@ -25,6 +25,7 @@ export class Segment {
   readonly folder: string
   /** Unique in the store, and higher than those of older segments. */
   readonly number: number
+  readonly paths: { rows: string; small: string }
   /** What its files take on the disk. A small record that is gone keeps its room. */
   bytes = 0
   entries = 0
@@ -40,6 +41,7 @@ export class Segment {
   constructor(folder: string, number: number, rows?: Buffer) {
     this.folder = folder
     this.number = number
+    this.paths = { rows: join(folder, `${number}.rows`), small: join(folder, `${number}.small`) }
     this.#rows = rows ?? Buffer.alloc(64 * ROW_BYTES)
     this.#isSealed = rows !== undefined
     while (rows && this.count < MOST_ROWS && (this.count + 1) * ROW_BYTES <= rows.length) this.#count()
@@ -69,10 +71,6 @@ export class Segment {
 
   length(ordinal: number): number {
     return this.#rows.readUIntBE(ordinal * ROW_BYTES + LENGTH_AT, 6)
-  }
-
-  path(kind: 'rows' | 'small'): string {
-    return join(this.folder, `${this.number}.${kind}`)
   }
 
   /** The addresses of the large records that are not gone. */
@@ -121,7 +119,7 @@ export class Segment {
     this.entries--
     if (length > SMALL_RECORD) this.bytes -= length
     try {
-      const descriptor = this.#open?.rows ?? openSync(this.path('rows'), 'r+')
+      const descriptor = this.#open?.rows ?? openSync(this.paths.rows, 'r+')
       try {
         writeSync(descriptor, this.#rows, at, 6, at)
       } finally {
@@ -154,8 +152,8 @@ export class Segment {
     if (this.#open) return this.#open
     let rows: number | undefined
     try {
-      rows = openSync(this.path('rows'), 'w', 0o640)
-      this.#open = { rows, small: openSync(this.path('small'), 'w', 0o640) }
+      rows = openSync(this.paths.rows, 'w', 0o640)
+      this.#open = { rows, small: openSync(this.paths.small, 'w', 0o640) }
       return this.#open
     } catch (error) {
       if (rows !== undefined) closeSync(rows)

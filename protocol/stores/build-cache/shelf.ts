@@ -59,7 +59,7 @@ export class CacheShelf {
       const rows = await readFile(join(this.folder, name)).catch(() => undefined)
       const segment = rows && number > 0 && number < 2 ** 32 ? new Segment(this.folder, number, rows) : undefined
       if (!segment?.entries) continue
-      segment.bytes += (await stat(segment.path('small')).catch(() => undefined))?.size ?? 0
+      segment.bytes += (await stat(segment.paths.small).catch(() => undefined))?.size ?? 0
       this.segments.push(segment)
       named.add(name).add(`${number}.small`)
       for (const address of segment.largeFiles()) named.add(`${address}.large`)

@@ -212,7 +212,7 @@ export class Shelves {
     this.#segments.delete(segment.number)
     segment.seal()
     const large = [...segment.largeFiles()].map((address) => shelf.largeFile(address))
-    this.removeFiles([segment.path('rows'), segment.path('small'), ...large], segment.bytes)
+    this.removeFiles([segment.paths.rows, segment.paths.small, ...large], segment.bytes)
   }
 
   #makeFolder({ folder }: CacheShelf): void {

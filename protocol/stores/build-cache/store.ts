@@ -5,7 +5,6 @@
 
 import { createHash, hash } from 'node:crypto'
 import { statSync } from 'node:fs'
-import { crc32 } from 'node:zlib'
 import type { SignedJson } from '../../contract/trust/signed.js'
 import { type EntryHead, type EntryPlace, PROTECTED_SPACE } from '../../contract/wire/cache-entries.js'
 import { RegistryError } from '../../runtime/errors.js'
@@ -21,7 +20,7 @@ import { positionOf, type SegmentRow, Shelves } from './shelves.js'
 
 export type EntryBody = Uint8Array | (AsyncIterable<Uint8Array> & { size: number })
 
-export interface StoredEntry extends Pick<RecordEnding, 'head' | 'signed'> {
+export interface StoredEntry extends RecordEnding {
   /** undefined: the entry was damaged, and is gone now. */
   open(): Promise<EntryBody | undefined>
   /** Keeps the entry from being evicted soon. */
@@ -44,7 +43,8 @@ export interface ArrivingEntry extends EntryPlace {
 
 /** One entry may take this share of the room. */
 const LARGEST_SHARE = 1 / 4
-const VERIFIED_FILES = 2000
+/** So many large files count as verified for so long, unless they change. Their bytes are still in the system's memory then. */
+const [VERIFIED_FILES, VERIFIED_MS] = [2000, 60_000]
 /** Tools would not wait for the first byte of a larger file. */
 const LARGEST_READ_TWICE = 256 * 1024 * 1024
 
@@ -53,8 +53,8 @@ export class CacheStore {
   /** Why the last write failed; undefined after one that succeeded. */
   #diskProblem: string | undefined
   readonly #reads = new BlockingReads()
-  /** The time of change that a large file had when it was last read whole. */
-  readonly #verified = lru<number>(VERIFIED_FILES)
+  /** The time of change that a large file had when it was verified. */
+  readonly #verified = lru<number>(VERIFIED_FILES, VERIFIED_MS)
   readonly #renewing = new Set<string>()
 
   constructor(folder: string, budget: number) {
@@ -136,17 +136,16 @@ export class CacheStore {
   /** Returns the ending of the record; undefined: the body was not kept. */
   async #receive(entry: ArrivingEntry, writer: RecordWriter): Promise<Buffer | undefined> {
     const digest = createHash('sha256')
-    let [crc, isKept] = [0, this.hasRoomFor(entry.size ?? 0)]
+    let isKept = this.hasRoomFor(entry.size ?? 0)
     for await (const chunk of entry.body) {
       isKept &&= this.hasRoomFor(writer.length + chunk.length)
       if (!isKept) continue
       digest.update(chunk)
-      crc = crc32(chunk, crc)
       await writer.add(chunk).catch((error: unknown) => {
         isKept = this.#gaveUp(error)
       })
     }
-    return isKept ? encodeEnding(entry.headOf(writer.length, digest.digest('hex'), writer.beginning), crc) : undefined
+    return isKept ? encodeEnding(entry.headOf(writer.length, digest.digest('hex'), writer.beginning)) : undefined
   }
 
   /** `takesPlace` is asked when the record is on the disk, and must clear the place of the entry if it returns true. */
@@ -179,7 +178,7 @@ export class CacheStore {
     const { pack: segment, ordinal } = row
     const [address, length] = [segment.address(ordinal), segment.length(ordinal)]
     const isSmall = length <= SMALL_RECORD
-    const path = isSmall ? segment.path('small') : shelf.largeFile(address)
+    const path = isSmall ? segment.paths.small : shelf.largeFile(address)
     const wanted = isSmall && !isListing ? length : Math.min(length, LONGEST_ENDING)
     const bytes = await this.#bytes(path, (isSmall ? address : 0) + length - wanted, wanted)
     const remove = () => this.shelves.remove(shelf, row)
@@ -187,10 +186,10 @@ export class CacheStore {
     if (!bytes) return undefined
     const ending = decodeEnding(bytes)
     if (ending?.head.cache !== shelf.cache) return void remove()
-    const { head, signed, bodyCrc } = ending
+    const { head, signed } = ending
     const open = async () => {
-      const body = isSmall ? bytes.subarray(0, head.size) : await this.#openLarge(path, ending, remove)
-      return body instanceof Uint8Array && crc32(body) !== bodyCrc ? void remove() : body
+      const body = isSmall ? bytes.subarray(0, head.size) : await this.#openLarge(path, head, remove)
+      return body instanceof Uint8Array && hash('sha256', body) !== head.digest ? void remove() : body
     }
     return { head, signed, open, remove, touch: () => this.#touch(shelf, row, head, bytes) }
   }
@@ -205,21 +204,24 @@ export class CacheStore {
     }
   }
 
-  /** A file is read twice at first, because damage that is found while the reply is under way can only cut the connection. */
-  async #openLarge(path: string, { head, bodyCrc }: RecordEnding, remove: () => void): Promise<EntryBody | undefined> {
-    async function* chunks(): AsyncGenerator<Uint8Array, void> {
+  /** A file is verified before it is sent, because damage that is found while the reply is under way can only cut the connection. */
+  async #openLarge(path: string, { size, digest }: EntryHead, remove: () => void): Promise<EntryBody | undefined> {
+    async function* chunks(proof: Parameters<typeof largeBody>[2]): AsyncGenerator<Uint8Array, void> {
       try {
-        yield* largeBody(path, head.size, bodyCrc)
+        yield* largeBody(path, size, proof)
       } catch (error) {
         if (!isDiskFailure(error) || isUnreadable(error)) remove()
         throw error
       }
     }
+    if (size > LARGEST_READ_TWICE) return { size, [Symbol.asyncIterator]: () => chunks({ digest }) }
     try {
       const { ctimeMs } = statSync(path)
-      if (head.size <= LARGEST_READ_TWICE && this.#verified.get(path) !== ctimeMs) for await (const _ of chunks());
-      this.#verified.set(path, ctimeMs)
-      return { size: head.size, [Symbol.asyncIterator]: chunks }
+      if (this.#verified.get(path) !== ctimeMs) {
+        for await (const _ of chunks({ digest }));
+        this.#verified.set(path, ctimeMs)
+      }
+      return { size, [Symbol.asyncIterator]: () => chunks({ ctimeMs }) }
     } catch {
       return undefined
     }
