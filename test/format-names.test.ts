@@ -26,6 +26,9 @@ const EXCEPTIONS: Record<string, string[]> = {
   'admin/pages/repositories/addresses.ts': ['oci'],
   'deploy/commands/repo-mirror.ts': ['oci'],
   'deploy/commands/build.ts': ['generic'],
+  // The word names the build tool, which reaches its cache through a command of Cairn.
+  'deploy/commands/cache-go.ts': ['go'],
+  'deploy/connect/check/cache.ts': ['go'],
   // Cairn itself is installed with npm.
   'deploy/small-client/update.ts': ['npm'],
   // It is an example.

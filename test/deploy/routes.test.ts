@@ -52,8 +52,11 @@ it('deploy/ reaches REST only by routes, and reads no reply as a mere record', (
       .filter((path) => path.endsWith('.ts') && pattern.test(readFileSync(join(folder, path), 'utf8')))
       .sort()
   assert.deepEqual(filesWith(/['`}]\/api\/v1/), ['client.ts', 'rest-path.ts', 'routes.ts'])
-  // These read refusals, /ready, files, errors of the disk and of commands, and lines of logs.
+  // These read refusals, /ready, files, errors of the disk and of commands, lines of logs, /cache/KEY, and the go command's requests.
   assert.deepEqual(filesWith(/json-record\.js'/), [
+    'build-cache/access.ts',
+    'build-cache/go/registry.ts',
+    'build-cache/go/requests.ts',
     'client.ts',
     'commands/status.ts',
     'credentials.ts',
