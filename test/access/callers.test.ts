@@ -39,6 +39,8 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
   return {
     'builds.record': ['builds', forged],
     'builds.record_info': ['build-info', { ...RUN, vcs: [{ branch: 'forged' }] }],
+    'caches.update': ['caches/hush-cache', { branches: ['forged'] }],
+    'caches.purge': ['caches/hush-cache/purge', { account: 'forged' }],
     'lock_files.save': ['repositories/open/lock-files?name=hush-lock', LOCK_FILE],
     'lock_files.delete': [`lock-files/${ids.lockFile}`],
     'sessions.end': [`auth/sessions/${ids.session}`],
@@ -84,6 +86,8 @@ function attempts({ ids }: Estate): Record<string, Attempt | string> {
 let estate: Estate
 before(async () => {
   estate = await Estate.open()
+  await estate.ok(estate.admin, 'POST', 'caches', { key: 'hush-cache' })
+  await estate.ok(estate.admin, 'POST', 'grants', { user: 'olga', repository: 'hush-cache', role: 'admin' })
 })
 after(() => estate?.close())
 
@@ -294,6 +298,7 @@ async function leaksTo(token: string): Promise<string[]> {
 async function possessions(): Promise<unknown[]> {
   const paths = [
     `builds/${estate.ids.build}`,
+    'caches/hush-cache',
     'lock-files',
     'auth/sessions',
     'releases',
