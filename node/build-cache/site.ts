@@ -74,7 +74,7 @@ export class CacheSite implements CacheNeighbours {
   }
 
   /**
-   * Those of some entries that this node should bring into its site. No neighbour has them, and of all nodes that follow the cache, this one
+   * The entries among `heads` that this node should bring into its site. No neighbour has them, and of all nodes that follow the cache, this one
    * comes first by a hash of their names.
    */
   async ownShare(cache: string, heads: readonly EntryHead[]): Promise<EntryHead[]> {

@@ -82,7 +82,7 @@ describe('entries from other machines', () => {
     return (await entries.find('app', place)) !== undefined
   }
 
-  it('are protected only if the primary or a permanent filler has accepted them', async () => {
+  it('entries are protected only if the primary or a permanent filler has accepted them', async () => {
     const accepted = []
     for (const machine of MACHINES)
       accepted.push([await isAccepted(machine), await isAccepted(machine, { space: 'a1' })])
@@ -95,7 +95,7 @@ describe('entries from other machines', () => {
     ])
   })
 
-  it('are not passed on whole unless their bytes and their signature are right', async () => {
+  it('entries are not passed on whole unless their bytes and their signature are right', async () => {
     const stated = { cache: 'app', space: 'protected', name: 'large', after: 'now', epoch: 2, headers: {} }
     const head: EntryHead = { ...stated, size: 5, digest: sha256('built'), writer: writerAt('filler') }
     const passed = async (signer: Machine, ...chunks: string[]) => {
@@ -114,17 +114,17 @@ describe('entries from other machines', () => {
     assert.equal(await passed('office', 'bui', 'lt'), ', then an error')
   })
 
-  it('are dropped if another machine has signed them than the one that they name', async () => {
+  it('entries are dropped if another machine has signed them than the one that they name', async () => {
     assert.equal(await isAccepted('filler', { signer: 'office' }), false)
     assert.equal(await isAccepted('primary', { signer: 'filler' }), false)
   })
 
-  it('are dropped if they are from an earlier cache with the same key, or from before a restore', async () => {
+  it('entries are dropped if they are from an earlier cache with the same key, or from before a restore', async () => {
     assert.equal(await isAccepted('filler', { epoch: 1 }), false)
     assert.equal(await isAccepted('filler', { after: 'earlier' }), false)
   })
 
-  it('are refused with other bytes than were signed, with fewer, and with a head that would add a header', async () => {
+  it('entries are refused with other bytes than were signed, with fewer, and with a head that would add a header', async () => {
     await assert.rejects(isAccepted('filler', { body: 'other' }), /wrong bytes/)
     await assert.rejects(isAccepted('filler', { body: 'bui' }), /cut short/)
     await assert.rejects(isAccepted('filler', { headers: { 'set-cookie': 'a' } }), /malformed/)

@@ -76,7 +76,7 @@ describe('the protected space of a build cache', () => {
   })
 
   for (const [who, claims] of Object.entries(OUTSIDERS))
-    it(`is read, and can be neither filled, overwritten nor emptied, by ${who}`, async () => {
+    it(`the protected space is read, and can be neither filled, overwritten nor emptied, by ${who}`, async () => {
       const [theirs, ours] = [client(await at.job(claims), 'ccache'), client(main, 'ccache')]
       const [built, unbuilt] = [newKey(), newKey()]
       await ours.put(built, 'honest')
@@ -87,7 +87,7 @@ describe('the protected space of a build cache', () => {
       assert.deepEqual([await ours.get(built), await ours.get(unbuilt)], ['honest', 404])
     })
 
-  it('is written by pushes, schedules and manual runs of the main branch, at GitHub and at GitLab', async () => {
+  it('the protected space is written by pushes, schedules and manual runs of the main branch, at GitHub and at GitLab', async () => {
     for (const claims of [{ event_name: 'schedule' }, { event_name: 'workflow_dispatch' }, GITLAB]) {
       const key = newKey()
       await client(await at.job(claims)).put(key, 'honest')
@@ -95,7 +95,7 @@ describe('the protected space of a build cache', () => {
     }
   })
 
-  it('is only read by a person, whatever the role', async () => {
+  it('the protected space is only read by a person, whatever the role', async () => {
     const key = newKey()
     const admin = at.fleet.admin.slice('Bearer '.length)
     for (const token of [at.person, admin]) assert.equal(await client(token).put(key, 'from a laptop'), 200)
@@ -117,7 +117,7 @@ describe('the protected space of a build cache', () => {
     assert.equal(await client(await at.job(claims)).get(key), 404)
   })
 
-  it('is written by an account that the cache names, but not by a pull request under that account', async () => {
+  it('the protected space is written by an account that the cache names, but not by a pull request under that account', async () => {
     await at.fleet.api('PATCH', `/api/v1/caches/${CACHE}`, { accounts: ['ci'] })
     assert.equal((await whoami(await at.job(JENKINS))).writes, 'protected')
     const attacker = await at.job(pullRequest(30))
@@ -132,7 +132,7 @@ describe('the protected space of a build cache', () => {
     await at.fleet.api('PATCH', `/api/v1/caches/${CACHE}`, { accounts: [] })
   })
 
-  it('is not written by the main branch without the right to write', async () => {
+  it('the protected space is not written by the main branch without the right to write', async () => {
     const grant = { user: 'ci', repository: CACHE, actions: ['write'], effect: 'deny' }
     await at.fleet.api('POST', '/api/v1/grants', grant)
     const key = newKey()

@@ -189,7 +189,7 @@ describe('a build cache in two offices', () => {
     assert.equal(await client(FAR).get(primarys), 'of the primary')
   })
 
-  it('has no entries when it is deleted and made again', async () => {
+  it('a cache has no entries when it is deleted and made again', async () => {
     const key = newKey()
     await client(PRIMARY, main).put(key, 'of the first')
     await arrives(FAR, key, 'of the first')

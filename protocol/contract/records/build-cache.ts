@@ -47,7 +47,7 @@ export interface CacheRemoval {
   by: string
 }
 
-/** Who has written an entry. */
+/** The writer of an entry. */
 export interface CacheWriter {
   /** Name of the account. */
   account: string

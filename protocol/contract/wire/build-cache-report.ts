@@ -37,7 +37,7 @@ export const cacheReportSchema = z.object({
         /** What the machine holds. */
         entries: count,
         bytes: count,
-        /** By the name of the tool. */
+        /** The counts of each tool. */
         tools: z.record(z.string().max(32), cacheCountsSchema),
       }),
     )

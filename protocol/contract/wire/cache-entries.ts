@@ -67,7 +67,7 @@ export type JournalPage = z.output<typeof journalPageSchema>
 export const journalEndsSchema = z.object({
   /** Changes when the primary has begun with an empty store, whose positions mean something else. */
   store: z.string().max(64),
-  /** By cache, the position behind its newest protected entry. */
+  /** The position behind the newest protected entry of each cache. */
   ends: z.record(z.string(), z.number()),
   /** The length of the log at that moment. */
   logNumber: z.number(),

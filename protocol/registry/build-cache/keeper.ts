@@ -27,7 +27,7 @@ export interface CacheKeeperParts {
   onError: (error: unknown) => void
   /** At a node: false while its records are incomplete, so that entries may only seem to be removed. */
   isComplete?: () => boolean
-  /** Is called once, before the first request uses the store. */
+  /** The keeper calls this once, before the first request uses the store. */
   onOpened?: (opened: OpenCaches) => Promise<void>
 }
 
@@ -41,7 +41,7 @@ export interface OpenCaches {
 
 const notesSchema = z.object({
   id: z.string(),
-  /** By cache, the rules by which its entries were last judged. */
+  /** The rules by which each cache's entries were last judged. */
   swept: z.record(z.string(), z.string()),
   counts: dailyCountsSchema,
 })

@@ -11,7 +11,7 @@ export const dailyCountsSchema = z.array(
 type DailyCounts = z.output<typeof dailyCountsSchema>[number]
 
 export class CacheTally {
-  /** By tool. */
+  /** The counts of each tool. */
   readonly sinceStart = new Map<string, CacheCounts>()
   readonly #days = new Map<string, DailyCounts>()
   readonly #nowMs: () => number

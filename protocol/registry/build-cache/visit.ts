@@ -20,7 +20,7 @@ import type { CacheTally } from './tally.js'
 export interface CacheNeighbours {
   /** An entry in one of the places. Never throws. */
   find(cache: string, places: readonly EntryPlace[]): Promise<NearEntry | undefined>
-  /** Is told that a client has read from the cache. */
+  /** Records that a client has read from the cache. */
   noteUse(cache: string): void
 }
 

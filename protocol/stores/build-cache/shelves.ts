@@ -19,7 +19,7 @@ export type SegmentRow = PackedRecord<Segment>
 const SEGMENTS = 128
 /** A store that is less full evicts nothing soon. */
 const NEARLY_FULL = 0.7
-/** So much of the disk stays free for packages and records: this many bytes, or this share of a small disk. */
+/** The store leaves this many bytes of the disk free for packages and records, or this share of a small disk. */
 const [FREE_BYTES, FREE_SHARE] = [1024 ** 3, 1 / 3]
 /** Segments are numbered by the seconds since then, at least, so that a number does not return after its segment was removed. */
 const NUMBERED_SINCE_MS = Date.UTC(2026, 0)

@@ -43,7 +43,7 @@ export interface ArrivingEntry extends EntryPlace {
 
 /** One entry may take this share of the room. */
 const LARGEST_SHARE = 1 / 4
-/** So many large files count as verified for so long, unless they change. Their bytes are still in the system's memory then. */
+/** This many large files count as verified for this long, unless they change. Their bytes are still in the system's memory then. */
 const [VERIFIED_FILES, VERIFIED_MS] = [2000, 60_000]
 /** Tools would not wait for the first byte of a larger file. */
 const LARGEST_READ_TWICE = 256 * 1024 * 1024

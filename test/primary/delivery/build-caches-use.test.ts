@@ -26,7 +26,7 @@ function report(name: string, key: string, tools: Record<string, Partial<CacheCo
 describe('the use of a build cache', () => {
   const cache = { key: 'app', fillers: ['id-ci'] }
 
-  it('is summed by tool and by machine, with time saved only where a tool tells it', () => {
+  it('the use of a cache is summed by tool and by machine, with time saved only where a tool tells it', () => {
     const use = useOf(cache, [
       report('ci', 'app', { gradle: { hits: 1, misses: 3 }, go: { hits: 999, misses: 1, savedMs: 180_000 } }),
       report('lisbon', 'app', { gradle: { hits: 5, misses: 1 } }),
